@@ -44,7 +44,6 @@ internal static class Bounds
 
     /// <summary>The number of locks and shared records of one step or run.</summary>
     public const int Locks = 8;
-    public const int LockNameLength = 200;
 
     /// <summary>24 hours.</summary>
     public const long HoldMs = 86_400_000;

@@ -16,8 +16,6 @@ internal sealed class BackendAdmin(IUnitOfWorkFactory units)
     private const int MaxBytesPerTeam = 2_000_000;
 
     private readonly SqlDialect sql = units.Dialect;
-    private readonly string backends = units.Dialect.Table("backend");
-    private readonly string states = units.Dialect.Table("backend_state");
 
     /// <summary>Lists one entry for each backend and team that has used it within 7 days, and one for each configured backend that none has used.</summary>
     public Task<IReadOnlyList<BackendStatus>> ListAsync(CancellationToken cancellationToken) => ListAsync(Kept, cancellationToken);
@@ -27,29 +25,27 @@ internal sealed class BackendAdmin(IUnitOfWorkFactory units)
 
     /// <summary>The list's query, for callers with connections of their own. <see cref="Read"/> reads its rows.</summary>
     public Statement Listing(TimeSpan usedWithin) =>
-        new(
+        sql.Statement(
             $"""
             WITH s AS (SELECT * FROM (
                 SELECT name, team, state, sum(octet_length(state)) OVER (PARTITION BY team ORDER BY changed_at DESC, name) AS bytes
-                FROM {states} WHERE changed_at > (SELECT {sql.NowPlus("@age")})) used WHERE bytes <= {MaxBytesPerTeam})
-            SELECT n.name, s.team, s.state, b.settings, b.changed_by, {sql.Now}
-            FROM (SELECT name FROM {backends} UNION SELECT name FROM s) n
-            LEFT JOIN {backends} b ON b.name = n.name LEFT JOIN s ON s.name = n.name ORDER BY n.name, s.team
-            """,
-            ("age", -(long)usedWithin.TotalMilliseconds, ColumnKind.Int64)
+                FROM coordination.backend_state WHERE changed_at > (SELECT {-usedWithin:fromNow})) used WHERE bytes <= {MaxBytesPerTeam:literal})
+            SELECT n.name, s.team, s.state, b.settings, b.changed_by, {Sql.Now} AS now
+            FROM (SELECT name FROM coordination.backend UNION SELECT name FROM s) n
+            LEFT JOIN coordination.backend b ON b.name = n.name LEFT JOIN s ON s.name = n.name ORDER BY n.name, s.team
+            """
         );
 
-    public BackendStatus Read(DbDataReader row) =>
-        BackendStatus.Of(
-            row.GetString(0),
-            row.IsDBNull(1) ? null : row.GetString(1),
-            row.IsDBNull(2) ? new BackendState() : BackendJson.State(row.GetString(2)),
-            sql.ReadTime(row, 5)
-        ) with
+    public BackendStatus Read(DbDataReader reader)
+    {
+        var row = new Row(sql, reader);
+        var state = row.TextOrNull("state") is { } stored ? BackendJson.State(stored) : new BackendState();
+        return BackendStatus.Of(row.Text("name"), row.TextOrNull("team"), state, row.Time("now")) with
         {
-            Set = row.IsDBNull(3) ? null : BackendJson.Settings(row.GetString(3)),
-            SetBy = row.IsDBNull(4) ? null : row.GetString(4),
+            Set = row.TextOrNull("settings") is { } settings ? BackendJson.Settings(settings) : null,
+            SetBy = row.TextOrNull("changed_by"),
         };
+    }
 
     /// <summary>Declares a backend or changes its settings, in the caller's transaction. Concurrent changes apply one after the other.</summary>
     /// <exception cref="ArgumentException">The name or a changed setting is invalid.</exception>
@@ -63,26 +59,18 @@ internal sealed class BackendAdmin(IUnitOfWorkFactory units)
     {
         Checked(new BackendSettings());
         var stored = await work.QueryAsync(
-            new Statement(
-                $"""
-                INSERT INTO {backends} (name, settings, changed_at, changed_by) VALUES (@name, @none, {sql.Now}, @by)
+            sql.Statement(
+                $$"""
+                INSERT INTO coordination.backend (name, settings, changed_at, changed_by)
+                VALUES ({{name}}, '{}', {{Sql.Now}}, {{BudgetArguments.Person(by)}})
                 ON CONFLICT (name) DO UPDATE SET changed_at = excluded.changed_at, changed_by = excluded.changed_by RETURNING settings
-                """,
-                ("name", name, ColumnKind.Text),
-                ("none", "{}", ColumnKind.Text),
-                ("by", BudgetArguments.Person(by), ColumnKind.Text)
+                """
             ),
-            row => BackendJson.Settings(row.GetString(0)),
+            sql.ByName(row => BackendJson.Settings(row.Text("settings"))),
             cancellationToken
         );
         var settings = Checked(change(stored[0]));
-        work.Execute(
-            new Statement(
-                $"UPDATE {backends} SET settings = @settings WHERE name = @name",
-                ("name", name, ColumnKind.Text),
-                ("settings", BackendJson.Write(settings), ColumnKind.Text)
-            )
-        );
+        work.Execute($"UPDATE coordination.backend SET settings = {BackendJson.Write(settings)} WHERE name = {name}");
         return settings;
 
         BackendSettings Checked(BackendSettings settings) =>
@@ -91,17 +79,12 @@ internal sealed class BackendAdmin(IUnitOfWorkFactory units)
 
     /// <summary>Removes the operator's settings, in the caller's transaction. Returns false if there are none.</summary>
     public Task<bool> RemoveAsync(IUnitOfWork work, string name, CancellationToken cancellationToken) =>
-        DeleteAsync(work, backends, name, cancellationToken);
+        DeleteAsync(work, $"coordination.backend", name, cancellationToken);
 
     /// <summary>Forgets every team's learned limit, pause and breakers, in the caller's transaction. Returns false if no worker has used the backend.</summary>
     public Task<bool> ResetAsync(IUnitOfWork work, string name, CancellationToken cancellationToken) =>
-        DeleteAsync(work, states, name, cancellationToken);
+        DeleteAsync(work, $"coordination.backend_state", name, cancellationToken);
 
-    private static async Task<bool> DeleteAsync(IUnitOfWork work, string table, string name, CancellationToken cancellationToken) =>
-        await work.QueryAsync(
-            new Statement($"DELETE FROM {table} WHERE name = @name RETURNING 1", ("name", name, ColumnKind.Text)),
-            _ => 1,
-            cancellationToken
-        )
-            is [_, ..];
+    private async Task<bool> DeleteAsync(IUnitOfWork work, Sql table, string name, CancellationToken cancellationToken) =>
+        await work.QueryAsync(sql.Statement($"DELETE FROM {table} WHERE name = {name} RETURNING 1"), _ => 1, cancellationToken) is [_, ..];
 }

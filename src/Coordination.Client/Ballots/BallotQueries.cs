@@ -1,5 +1,3 @@
-using System.Data.Common;
-using System.Text.Json;
 using Coordination.Persistence;
 
 namespace Coordination.Client;
@@ -7,19 +5,19 @@ namespace Coordination.Client;
 /// <summary>Reads ballots and their records. The views <c>own_ballot</c> and <c>own_ballot_rejection</c> show a team only its own rows.</summary>
 internal sealed class BallotQueries(IUnitOfWorkFactory units)
 {
-    private const string Columns =
-        "ballot_id, tenant, run_id, policy, tier, requester, question, options, voters, round, status, outcome, option, decided_by, people, "
-        + "opened_at, ends_at, decided_at, erased_at, erasure_verdict";
+    private static readonly Sql Columns = $"""
+        ballot_id, tenant, run_id, policy, tier, requester, question, options, voters, round, status, outcome, option, decided_by, people,
+        opened_at, ends_at, decided_at, erased_at, erasure_verdict
+        """;
 
-    private readonly SqlDialect sql = units.Dialect;
-    private readonly string ballots = units.Dialect.Table("own_ballot");
-    private readonly string records = units.Dialect.Table(units.Dialect.TeamLogin is null ? "coord_v1_ballot_record" : "own_ballot_record");
+    private readonly Sql records = Sql.Raw(
+        units.Dialect.Table(units.Dialect.TeamLogin is null ? "coord_v1_ballot_record" : "own_ballot_record")
+    );
 
     public async Task<BallotInfo?> FindAsync(Guid ballotId, CancellationToken cancellationToken)
     {
-        var id = new StatementParameter("ballot", ballotId, ColumnKind.Uuid);
         var found = await units.QueryAsync(
-            new Statement($"SELECT {Columns} FROM {ballots} WHERE ballot_id = @ballot", id),
+            $"SELECT {Columns} FROM coordination.own_ballot WHERE ballot_id = {ballotId}",
             Read,
             cancellationToken
         );
@@ -29,14 +27,11 @@ internal sealed class BallotQueries(IUnitOfWorkFactory units)
         }
 
         var refused = await units.QueryAsync(
-            new Statement(
-                $"SELECT tenant, reason, problems, erased_at FROM {sql.Table("own_ballot_rejection")} WHERE ballot_id = @ballot ORDER BY at",
-                id
-            ),
+            $"SELECT tenant, reason, problems, erased_at FROM coordination.own_ballot_rejection WHERE ballot_id = {ballotId} ORDER BY at",
             row => new BallotInfo
             {
                 BallotId = ballotId,
-                Tenant = row.GetString(0),
+                Tenant = row.Text("tenant"),
                 Policy = "",
                 Tier = "",
                 Requester = "",
@@ -45,9 +40,9 @@ internal sealed class BallotQueries(IUnitOfWorkFactory units)
                 Voters = 0,
                 Round = 0,
                 Status = "refused",
-                Outcome = row.GetString(1),
-                Problems = row.GetString(2),
-                ErasedAt = Time(row, 3),
+                Outcome = row.Text("reason"),
+                Problems = row.Text("problems"),
+                ErasedAt = row.TimeOrNull("erased_at"),
             },
             cancellationToken
         );
@@ -57,21 +52,10 @@ internal sealed class BallotQueries(IUnitOfWorkFactory units)
     /// <summary>The latest first.</summary>
     public async Task<IReadOnlyList<BallotInfo>> ListAsync(string? status, Guid? runId, int limit, CancellationToken cancellationToken)
     {
-        var condition = (status, runId) switch
-        {
-            (null, null) => "",
-            (not null, null) => "WHERE status = @status ",
-            (null, not null) => "WHERE run_id = @run ",
-            _ => "WHERE status = @status AND run_id = @run ",
-        };
         runId = await JoinedRuns.ResolveAsync(units, runId, cancellationToken);
+        var (ofStatus, ofRun) = (Sql.If(status is not null, $"AND status = {status}"), Sql.If(runId is not null, $"AND run_id = {runId}"));
         return await units.QueryAsync(
-            new Statement(
-                $"SELECT {Columns} FROM {ballots} {condition}ORDER BY opened_at DESC LIMIT @limit",
-                ("status", status, ColumnKind.Text),
-                ("run", runId, ColumnKind.Uuid),
-                ("limit", limit, ColumnKind.Int64)
-            ),
+            $"SELECT {Columns} FROM coordination.own_ballot WHERE TRUE {ofStatus} {ofRun} ORDER BY opened_at DESC LIMIT {limit}",
             Read,
             cancellationToken
         );
@@ -80,48 +64,41 @@ internal sealed class BallotQueries(IUnitOfWorkFactory units)
     /// <summary>Empty while votes are sealed.</summary>
     public Task<IReadOnlyList<BallotLine>> RecordAsync(Guid ballotId, CancellationToken cancellationToken) =>
         units.QueryAsync(
-            new Statement(
-                $"SELECT seq, at, kind, line, hash, record_hash FROM {records} WHERE ballot_id = @ballot ORDER BY seq",
-                ("ballot", ballotId, ColumnKind.Uuid)
-            ),
+            $"SELECT seq, at, kind, line, hash, record_hash FROM {records} WHERE ballot_id = {ballotId} ORDER BY seq",
             row => new BallotLine(
                 ballotId,
-                row.GetInt32(0),
-                sql.ReadTime(row, 1),
-                row.GetString(2),
-                row.GetString(3),
-                row.GetString(4),
-                row.GetString(5)
+                row.Int("seq"),
+                row.Time("at"),
+                row.Text("kind"),
+                row.Text("line"),
+                row.Text("hash"),
+                row.Text("record_hash")
             ),
             cancellationToken
         );
 
-    private BallotInfo Read(DbDataReader row) =>
+    private static BallotInfo Read(Row row) =>
         new()
         {
-            BallotId = sql.ReadGuid(row, 0),
-            Tenant = row.GetString(1),
-            RunId = row.IsDBNull(2) ? null : sql.ReadGuid(row, 2),
-            Policy = row.GetString(3),
-            Tier = row.GetString(4),
-            Requester = row.GetString(5),
-            Question = row.GetString(6),
-            Options = JsonSerializer.Deserialize<List<string>>(row.GetString(7))!,
-            Voters = row.IsDBNull(8) ? 0 : row.GetInt32(8),
-            Round = row.IsDBNull(9) ? 0 : row.GetInt32(9),
-            Status = row.GetString(10),
-            Outcome = Text(row, 11),
-            Option = Text(row, 12),
-            DecidedBy = Text(row, 13),
-            People = row.IsDBNull(14) ? null : row.GetInt32(14),
-            OpenedAt = Time(row, 15),
-            EndsAt = Time(row, 16),
-            DecidedAt = Time(row, 17),
-            ErasedAt = Time(row, 18),
-            ErasureVerdict = Text(row, 19),
+            BallotId = row.Id("ballot_id"),
+            Tenant = row.Text("tenant"),
+            RunId = row.IdOrNull("run_id"),
+            Policy = row.Text("policy"),
+            Tier = row.Text("tier"),
+            Requester = row.Text("requester"),
+            Question = row.Text("question"),
+            Options = row.Texts("options"),
+            Voters = row.IntOrNull("voters") ?? 0,
+            Round = row.IntOrNull("round") ?? 0,
+            Status = row.Text("status"),
+            Outcome = row.TextOrNull("outcome"),
+            Option = row.TextOrNull("option"),
+            DecidedBy = row.TextOrNull("decided_by"),
+            People = row.IntOrNull("people"),
+            OpenedAt = row.TimeOrNull("opened_at"),
+            EndsAt = row.TimeOrNull("ends_at"),
+            DecidedAt = row.TimeOrNull("decided_at"),
+            ErasedAt = row.TimeOrNull("erased_at"),
+            ErasureVerdict = row.TextOrNull("erasure_verdict"),
         };
-
-    private DateTimeOffset? Time(DbDataReader row, int column) => row.IsDBNull(column) ? null : sql.ReadTime(row, column);
-
-    private static string? Text(DbDataReader row, int column) => row.IsDBNull(column) ? null : row.GetString(column);
 }

@@ -10,7 +10,7 @@ internal sealed class BodyReader(SqlDialect sql, Func<Statement, CancellationTok
     /// <summary>Returns a stored value, or null if it is missing, incomplete or does not match its hash.</summary>
     public async Task<byte[]?> FindAsync(Guid runId, BodyReference reference, CancellationToken cancellationToken)
     {
-        var found = await query(BodyTable.Read(sql, runId, reference.Hash), cancellationToken);
+        var found = await query(BodyTable.Of(sql).Read(runId, reference.Hash).For(sql), cancellationToken);
         if (reference.Bytes < 0 || found.Sum(piece => (long)piece.Length) < reference.Bytes)
         {
             return null;

@@ -16,7 +16,8 @@ internal sealed class BodyStore(IUnitOfWorkFactory units)
     public BodyReader Reader { get; } =
         new(
             units.Dialect,
-            (statement, cancellationToken) => units.QueryAsync(statement, row => row.GetFieldValue<byte[]>(0), cancellationToken)
+            (statement, cancellationToken) =>
+                units.QueryAsync(statement, units.Dialect.ByName(row => row.Bytes("bytes")), cancellationToken)
         );
 
     /// <summary>Stores the values and returns when all of them are durable.</summary>
@@ -46,7 +47,7 @@ internal sealed class BodyStore(IUnitOfWorkFactory units)
     ) =>
         from body in bodies
         from pieces in body.Value.Chunk(PieceBytes).Select((bytes, piece) => (Piece: piece, Bytes: bytes)).Chunk(AtOnce)
-        select BodyTable.Store(sql, runId, body.Key, pieces, isPayload) with
+        select BodyTable.Of(sql).Store(runId, body.Key, pieces, isPayload).For(sql) with
         {
             OwnTransaction = true,
         };

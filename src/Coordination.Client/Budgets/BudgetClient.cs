@@ -10,7 +10,6 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
     /// <summary>An agent that starts together with the caller announces itself a moment later.</summary>
     private static readonly TimeSpan UntilAnnounced = TimeSpan.FromSeconds(3);
 
-    private readonly SqlDialect sql = units.Dialect;
     private readonly BudgetTable table = new(units.Dialect);
 
     /// <summary>
@@ -120,17 +119,14 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
     public async Task<bool> RemoveAsync(string id, CancellationToken cancellationToken = default)
     {
         await CallerContext.Leave();
-        return await units.ExecuteAsync(
-                new Statement($"DELETE FROM {sql.Table("budget")} WHERE id = @id", ("id", id, ColumnKind.Text)),
-                cancellationToken
-            ) > 0;
+        return await units.ExecuteAsync($"DELETE FROM coordination.budget WHERE id = {id}", cancellationToken) > 0;
     }
 
     /// <summary>Returns a budget, or null if there is none.</summary>
     public async Task<BudgetInfo?> FindAsync(string id, CancellationToken cancellationToken = default)
     {
         await CallerContext.Leave();
-        return await ReadAsync("id = @id", ("id", id, ColumnKind.Text), cancellationToken) is [var budget] ? budget : null;
+        return await ReadAsync($"id = {id}", cancellationToken) is [var budget] ? budget : null;
     }
 
     /// <summary>Lists up to 1,000 budgets: those that hold steps, then the periodic ones, then those of runs that were used within a day.</summary>
@@ -138,10 +134,9 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
         CallerContext.Leave(() =>
             ReadAsync(
                 $"""
-                id IN (SELECT budget_id FROM {sql.Table("budget_wait")} UNION SELECT id FROM {sql.Table("budget")} WHERE period IS NOT NULL
-                  UNION SELECT id FROM {sql.Table("budget")} WHERE changed_at > (SELECT {sql.NowPlus("@day")}))
+                id IN (SELECT budget_id FROM coordination.budget_wait UNION SELECT id FROM coordination.budget WHERE period IS NOT NULL
+                  UNION SELECT id FROM coordination.budget WHERE changed_at > (SELECT {TimeSpan.FromDays(-1):fromNow}))
                 """,
-                ("day", -(long)TimeSpan.FromDays(1).TotalMilliseconds, ColumnKind.Int64),
                 cancellationToken
             )
         );
@@ -150,32 +145,26 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
     public Task<IReadOnlyList<Guid>> HeldRunsAsync(string id, CancellationToken cancellationToken = default) =>
         CallerContext.Leave(() =>
             units.QueryAsync(
-                new Statement(
-                    $"""
-                    SELECT run_id FROM {sql.Table("run")} WHERE ended_at IS NULL AND run_id IN (
-                      SELECT run_id FROM {sql.Table("budget_wait")} WHERE budget_id = @id
-                      UNION SELECT c.root_run_id FROM {sql.Table("budget_wait")} w JOIN {sql.Table("run_child")} c ON c.run_id = w.run_id
-                        WHERE w.budget_id = @id)
-                    ORDER BY accepted_at
-                    """,
-                    ("id", id, ColumnKind.Text)
-                ),
-                row => sql.ReadGuid(row, 0),
+                $"""
+                SELECT run_id FROM coordination.run WHERE ended_at IS NULL AND run_id IN (
+                  SELECT run_id FROM coordination.budget_wait WHERE budget_id = {id}
+                  UNION SELECT c.root_run_id FROM coordination.budget_wait w JOIN coordination.run_child c ON c.run_id = w.run_id
+                    WHERE w.budget_id = {id})
+                ORDER BY accepted_at
+                """,
+                row => row.Id("run_id"),
                 cancellationToken
             )
         );
 
-    private Task<IReadOnlyList<BudgetInfo>> ReadAsync(string condition, StatementParameter value, CancellationToken cancellationToken) =>
+    private Task<IReadOnlyList<BudgetInfo>> ReadAsync(Sql condition, CancellationToken cancellationToken) =>
         units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT {BudgetTable.Columns}, {sql.Now},
-                  (SELECT count(*) FROM {sql.Table("budget_wait")} w WHERE w.budget_id = b.id AND b.mode = 'hold') AS held
-                FROM {sql.Table("budget")} b WHERE {condition} ORDER BY held DESC, period IS NULL, changed_at DESC LIMIT {MostListed}
-                """,
-                value
-            ),
-            row => Info(table.Read(row).At(sql.ReadTime(row, 15)), (int)row.GetInt64(16)),
+            $"""
+            SELECT {Sql.Raw(BudgetTable.Columns)}, {Sql.Now} AS now,
+              (SELECT count(*) FROM coordination.budget_wait w WHERE w.budget_id = b.id AND b.mode = 'hold') AS held
+            FROM coordination.budget b WHERE {condition} ORDER BY held DESC, period IS NULL, changed_at DESC LIMIT {MostListed:literal}
+            """,
+            row => Info(BudgetTable.Read(row).At(row.Time("now")), (int)row.Long("held")),
             cancellationToken
         );
 
@@ -197,20 +186,26 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
             ChangedBy = budget.ChangedBy,
         };
 
-    private async Task<BudgetRow> WithUseAsync(IUnitOfWork work, BudgetRow budget, string[] types, CancellationToken cancellationToken) =>
+    private static async Task<BudgetRow> WithUseAsync(
+        IUnitOfWork work,
+        BudgetRow budget,
+        string[] types,
+        CancellationToken cancellationToken
+    ) =>
         (
             await work.QueryAsync(
-                new Statement(
-                    $"""
-                    SELECT CAST(coalesce(sum(coalesce(usd, charged_usd)), 0) AS bigint), CAST(coalesce(sum(coalesce(tokens, charged_tokens)), 0) AS bigint),
-                      count(CASE WHEN coalesce(usd, charged_usd) IS NULL OR accuracy = 'at-least' THEN 1 END)
-                    FROM {sql.Table("spend")} WHERE settled AND at >= @start AND at < @end AND {sql.AnyOf("agent_type", "@types")}
-                    """,
-                    ("start", budget.PeriodStart, ColumnKind.Time),
-                    ("end", budget.PeriodEnd, ColumnKind.Time),
-                    ("types", types, ColumnKind.Text)
-                ),
-                row => budget with { Spent = new(row.GetInt64(0), row.GetInt64(1)), UnknownCalls = row.GetInt64(2) },
+                $"""
+                SELECT CAST(coalesce(sum(coalesce(usd, charged_usd)), 0) AS bigint) AS spent_usd,
+                  CAST(coalesce(sum(coalesce(tokens, charged_tokens)), 0) AS bigint) AS spent_tokens,
+                  count(CASE WHEN coalesce(usd, charged_usd) IS NULL OR accuracy = 'at-least' THEN 1 END) AS unknown_calls
+                FROM coordination.spend WHERE settled AND at >= {budget.PeriodStart} AND at < {budget.PeriodEnd} AND agent_type {types:in}
+                """,
+                row =>
+                    budget with
+                    {
+                        Spent = new(row.Long("spent_usd"), row.Long("spent_tokens")),
+                        UnknownCalls = row.Long("unknown_calls"),
+                    },
                 cancellationToken
             )
         )[0];
@@ -230,8 +225,8 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
         for (var started = time.GetTimestamp(); ; await Task.Delay(UntilAnnounced / 15, time, cancellationToken))
         {
             var announced = await units.QueryAsync(
-                new Statement($"SELECT agent_type FROM {sql.Table("agent_type")}"),
-                row => row.GetString(0),
+                $"SELECT agent_type FROM coordination.agent_type",
+                row => row.Text("agent_type"),
                 cancellationToken
             );
             var known = announced.Concat(teams.SelectMany(team => team.Types)).ToList();

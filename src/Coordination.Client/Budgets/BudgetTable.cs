@@ -33,7 +33,7 @@ internal sealed class BudgetTable(SqlDialect sql)
     {
         var (columns, locking) = (Sql.Raw(Columns), skipLocked ? Sql.ForUpdateSkipLocked : Sql.ForUpdate);
         Sql query = $"SELECT {columns} FROM coordination.budget WHERE id {ids:in} ORDER BY id {locking}";
-        var rows = await work.QueryAsync(query.For(sql), sql.ByName(Read), cancellationToken);
+        var rows = await work.QueryAsync(query, Read, cancellationToken);
         var now = (await work.QueryAsync($"SELECT {Sql.Now} AS now", row => row.Time("now"), cancellationToken))[0];
         return (now, [.. rows.Select(row => row.At(now))]);
     }
@@ -71,7 +71,7 @@ internal sealed class BudgetTable(SqlDialect sql)
 
     public BudgetRow Read(DbDataReader reader) => Read(new Row(sql, reader));
 
-    private static BudgetRow Read(Row row) =>
+    public static BudgetRow Read(Row row) =>
         new()
         {
             Id = row.Text("id"),

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Coordination.Persistence;
 
 namespace Coordination.Client;
@@ -22,31 +23,36 @@ internal static class SpendQueries
             );
         }
 
-        var columns = axes.Select(axis => axis == "agent" ? "agent_type" : axis).ToList();
+        var columns = axes.Select(ColumnOf).ToList();
         var sums = "cost_micro_usd tokens calls unknown_calls estimated_calls"
             .Split(' ')
-            .Select(column => $"CAST(coalesce(sum({column}), 0) AS bigint)");
-        return new Statement(
+            .Select(column => $"CAST(coalesce(sum({column}), 0) AS bigint) AS {column}");
+        var firstDay = BudgetRules.PeriodAt(BudgetPeriod.Day, since).Start;
+        return sql.Statement(
             $"""
-            SELECT {string.Join(", ", sums.Concat(columns))} FROM {sql.Table("coord_v1_spend")} WHERE day >= @since
-            {(columns.Count == 0 ? "" : $"GROUP BY {string.Join(", ", columns)}")}
-              ORDER BY {string.Join(", ", columns.Prepend("1 DESC, 2 DESC"))} LIMIT @limit
-            """,
-            ("since", BudgetRules.PeriodAt(BudgetPeriod.Day, since).Start, ColumnKind.Time),
-            ("limit", limit, ColumnKind.Int32)
+            SELECT {List(sums.Concat(columns))} FROM coordination.coord_v1_spend WHERE day >= {firstDay}
+            {Sql.If(columns.Count > 0, $"GROUP BY {List(columns)}")}
+            ORDER BY {List(columns.Prepend("1 DESC, 2 DESC"))} LIMIT {limit}
+            """
+        );
+
+        static Sql List(IEnumerable<string> items) => Sql.Raw(string.Join(", ", items));
+    }
+
+    public static SpendGroup Read(SqlDialect sql, IReadOnlyList<string> axes, DbDataReader reader)
+    {
+        var row = new Row(sql, reader);
+        return new SpendGroup(
+            [.. axes.Select(axis => axis == "day" ? $"{row.Time("day"):yyyy-MM-dd}" : row.TextOrNull(ColumnOf(axis)))],
+            new Spend(
+                row.Long("cost_micro_usd"),
+                row.Long("tokens"),
+                row.Long("calls"),
+                row.Long("unknown_calls"),
+                row.Long("estimated_calls")
+            )
         );
     }
 
-    public static SpendGroup Read(SqlDialect sql, IReadOnlyList<string> axes, System.Data.Common.DbDataReader row) =>
-        new(
-            [
-                .. axes.Select(
-                    (axis, i) =>
-                        row.IsDBNull(5 + i) ? null
-                        : axis == "day" ? $"{sql.ReadTime(row, 5 + i):yyyy-MM-dd}"
-                        : row.GetString(5 + i)
-                ),
-            ],
-            new Spend(row.GetInt64(0), row.GetInt64(1), row.GetInt64(2), row.GetInt64(3), row.GetInt64(4))
-        );
+    private static string ColumnOf(string axis) => axis == "agent" ? "agent_type" : axis;
 }

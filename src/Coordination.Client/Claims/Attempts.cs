@@ -22,7 +22,6 @@ internal sealed partial class Attempts(IUnitOfWorkFactory units, Func<IEnumerabl
     private readonly string types = $"SELECT agent_type FROM {units.Dialect.Table("agent_type")} t WHERE claims";
     private volatile HashSet<string> claiming = new(StringComparer.Ordinal);
     private long readAt;
-    private volatile bool areThereClaims;
     private static readonly TimeSpan ReadAgain = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether the workers of this type claim their commands. External workers, which do not use the library, never do.</summary>
@@ -58,21 +57,9 @@ internal sealed partial class Attempts(IUnitOfWorkFactory units, Func<IEnumerabl
     private async Task<HashSet<string>> ClaimingAsync(IUnitOfWork work, CancellationToken cancellationToken)
     {
         // Workers of the first release claim without announcing it, so their open claims count too. An embedded store has no workers outside this process.
-        var held =
-            sql.IsEmbedded || !await AreThereClaimsAsync(work, cancellationToken)
-                ? ""
-                : $" OR EXISTS (SELECT 1 FROM {table} c WHERE c.agent_type = t.agent_type AND c.state = 'open')";
+        var held = sql.IsEmbedded ? "" : $" OR EXISTS (SELECT 1 FROM {table} c WHERE c.agent_type = t.agent_type AND c.state = 'open')";
         return [.. await work.QueryAsync(new Statement(types + held), row => row.GetString(0), cancellationToken)];
     }
-
-    /// <summary>Whether the claims table exists. A host that only orchestrates runs need not have the workers' tables.</summary>
-    private async Task<bool> AreThereClaimsAsync(IUnitOfWork work, CancellationToken cancellationToken) =>
-        await work.QueryAsync(
-            new Statement("SELECT to_regclass(@table) IS NOT NULL", ("table", table, ColumnKind.Text)),
-            row => row.GetBoolean(0),
-            cancellationToken
-        )
-            is [true];
 
     /// <summary>Looks up the state of an attempt in the claims table.</summary>
     public async ValueTask<AttemptPoll> PollAsync(
@@ -152,11 +139,10 @@ internal sealed partial class Attempts(IUnitOfWorkFactory units, Func<IEnumerabl
         );
 
     /// <summary>Wakes the steps that wait for the key when the unit of work commits.</summary>
-    public async ValueTask WakeAsync(IUnitOfWork work, WakeKey key, CancellationToken cancellationToken)
+    public ValueTask WakeAsync(IUnitOfWork work, WakeKey key, CancellationToken cancellationToken)
     {
-        // External workers that start child runs wait for them by their own means.
-        if (sql.IsSqlite || (areThereClaims = areThereClaims || await AreThereClaimsAsync(work, cancellationToken)))
-            work.Execute(key.Wake(sql));
+        work.Execute(key.Wake(sql));
+        return ValueTask.CompletedTask;
     }
 
     /// <summary>Stores a command as an open claim for any worker of its type, in case its message was lost.</summary>

@@ -9,7 +9,6 @@ internal sealed class CancelledClaims(IUnitOfWorkFactory units)
     private static readonly TimeSpan Settled = TimeSpan.FromSeconds(30);
 
     private readonly SqlDialect sql = units.Dialect;
-    private readonly string table = units.Dialect.Table("step_claim");
 
     /// <summary>Returns an SQL condition that is true if no live worker holds the step in the parameters <c>@run</c> and <c>@step</c>.</summary>
     public static string NoWorker(SqlDialect sql) =>
@@ -18,25 +17,22 @@ internal sealed class CancelledClaims(IUnitOfWorkFactory units)
     /// <summary>Finds a batch of claims whose effects have not changed for a while.</summary>
     public Task<IReadOnlyList<(Guid Id, Guid RunId, string StepId, bool Compensating)>> FindAsync(CancellationToken cancellationToken) =>
         units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT id, run_id, step_id, compensating FROM {table} AS c
-                WHERE state = 'done' AND cancel_requested AND epoch > 0 AND claimed_at < (SELECT {sql.NowPlus("@settled")})
-                  AND NOT EXISTS (SELECT 1 FROM {sql.Table("effect")} AS e WHERE e.run_id = c.run_id AND e.step_id = c.step_id
-                    AND e.compensating = c.compensating
-                    AND e.status IN ('open', 'unknown', 'accepted') AND e.changed_at >= (SELECT {sql.NowPlus("@settled")}))
-                ORDER BY claimed_at LIMIT {Batch}
-                """,
-                ("settled", -(long)Settled.TotalMilliseconds, ColumnKind.Int64)
-            ),
-            row => (sql.ReadGuid(row, 0), sql.ReadGuid(row, 1), row.GetString(2), row.GetBoolean(3)),
+            $"""
+            SELECT id, run_id, step_id, compensating FROM coordination.step_claim AS c
+            WHERE state = 'done' AND cancel_requested AND epoch > 0 AND claimed_at < (SELECT {-Settled:fromNow})
+              AND NOT EXISTS (SELECT 1 FROM coordination.effect AS e WHERE e.run_id = c.run_id AND e.step_id = c.step_id
+                AND e.compensating = c.compensating
+                AND e.status IN ('open', 'unknown', 'accepted') AND e.changed_at >= (SELECT {-Settled:fromNow}))
+            ORDER BY claimed_at LIMIT {Batch:literal}
+            """,
+            row => (row.Id("id"), row.Id("run_id"), row.Text("step_id"), row.Bool("compensating")),
             cancellationToken
         );
 
-    public Statement Postpone(Guid id) => Update(id, $"claimed_at = {sql.Now}");
+    public Statement Postpone(Guid id) => Update(id, $"claimed_at = {Sql.Now}");
 
-    public Statement MarkExamined(Guid id) => Update(id, "cancel_requested = FALSE");
+    public Statement MarkExamined(Guid id) => Update(id, $"cancel_requested = FALSE");
 
-    private Statement Update(Guid id, string set) =>
-        new($"UPDATE {table} SET {set} WHERE id = @id AND cancel_requested", ("id", id, ColumnKind.Uuid));
+    private Statement Update(Guid id, Sql set) =>
+        sql.Statement($"UPDATE coordination.step_claim SET {set} WHERE id = {id} AND cancel_requested");
 }

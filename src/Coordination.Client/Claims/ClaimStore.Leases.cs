@@ -168,22 +168,12 @@ internal sealed partial class ClaimStore
     /// <summary>Reads the current deadlines of runs.</summary>
     public async Task<IReadOnlyDictionary<Guid, DateTimeOffset>> DeadlinesAsync(Guid[] runs, CancellationToken cancellationToken)
     {
-        try
-        {
-            var rows = await units.QueryAsync(
-                new Statement(
-                    $"SELECT run_id, deadline_at FROM {sql.Table("run")} WHERE {sql.AnyOf("run_id", "@runs")}",
-                    ("runs", runs, ColumnKind.Uuid)
-                ),
-                row => (RunId: sql.ReadGuid(row, 0), At: sql.ReadTime(row, 1)),
-                cancellationToken
-            );
-            return rows.ToDictionary(row => row.RunId, row => row.At);
-        }
-        catch (DbException error) when (sql.IsMissingTable(error))
-        {
-            return new Dictionary<Guid, DateTimeOffset>(0);
-        }
+        var rows = await units.QueryAsync(
+            $"SELECT run_id, deadline_at FROM coordination.run WHERE run_id {runs:in}",
+            row => (RunId: row.Id("run_id"), At: row.Time("deadline_at")),
+            cancellationToken
+        );
+        return rows.ToDictionary(row => row.RunId, row => row.At);
     }
 
     private StepClaim Read(DbDataReader row, long askedAt) =>

@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Coordination.Persistence;
 
 namespace Coordination.Client;
@@ -12,17 +11,16 @@ internal sealed class PausedWork : IDisposable
     private const int AtOnce = 4;
 
     private readonly IUnitOfWorkFactory units;
-    private readonly SqlDialect sql;
     private readonly SemaphoreSlim slots = new(AtOnce, AtOnce);
     private readonly Cached<ILookup<Guid, string>> all;
 
     public PausedWork(IUnitOfWorkFactory units, TimeProvider time)
     {
-        (this.units, sql) = (units, units.Dialect);
+        this.units = units;
         all = new(
             time,
             TimeSpan.FromSeconds(5),
-            async token => (await ReadAsync(new Statement(All), token)).ToLookup(row => row.RunId, row => row.Scopes)
+            async token => (await ReadAsync(All, token)).ToLookup(row => row.RunId, row => row.Scopes)
         );
     }
 
@@ -39,7 +37,7 @@ internal sealed class PausedWork : IDisposable
         await slots.WaitAsync(cancellationToken);
         try
         {
-            return (await ReadAsync(new Statement(Some, ("ids", claimedAs, ColumnKind.Uuid)), cancellationToken)).Select(row => row.Scopes);
+            return (await ReadAsync(Some(claimedAs), cancellationToken)).Select(row => row.Scopes);
         }
         finally
         {
@@ -47,37 +45,27 @@ internal sealed class PausedWork : IDisposable
         }
     }
 
-    private string All =>
+    private static Sql All =>
         $"""
             WITH RECURSIVE held (run_id, places) AS (
-              SELECT run_id, held_places FROM {sql.Table("step_claim")} WHERE held_places IS NOT NULL
-              UNION SELECT r.parent_run_id, held.places FROM held JOIN {sql.Table("run")} AS r ON r.run_id = held.run_id
+              SELECT run_id, held_places FROM coordination.step_claim WHERE held_places IS NOT NULL
+              UNION SELECT r.parent_run_id, held.places FROM held JOIN coordination.run AS r ON r.run_id = held.run_id
                 AND r.parent_call IS NOT NULL)
-            SELECT run_id, places FROM held LIMIT {Most}
+            SELECT run_id, places FROM held LIMIT {Most:literal}
             """;
 
-    private string Some =>
+    private static Sql Some(Guid[] ids) =>
         $"""
             WITH RECURSIVE awaited (run_id) AS (
-              SELECT run_id FROM {sql.Table("step_claim")} WHERE {sql.AnyOf("run_id", "@ids")}
-              UNION SELECT r.run_id FROM awaited JOIN {sql.Table("run_child")} AS c ON c.parent_run_id = awaited.run_id
-                JOIN {sql.Table("run")} AS r ON r.run_id = c.run_id AND r.parent_call IS NOT NULL)
-            SELECT run_id, held_places FROM {sql.Table("step_claim")} WHERE held_places IS NOT NULL
+              SELECT run_id FROM coordination.step_claim WHERE run_id {ids:in}
+              UNION SELECT r.run_id FROM awaited JOIN coordination.run_child AS c ON c.parent_run_id = awaited.run_id
+                JOIN coordination.run AS r ON r.run_id = c.run_id AND r.parent_call IS NOT NULL)
+            SELECT run_id, held_places AS places FROM coordination.step_claim WHERE held_places IS NOT NULL
               AND run_id IN (SELECT run_id FROM awaited)
             """;
 
-    private async Task<IReadOnlyList<(Guid RunId, string Scopes)>> ReadAsync(Statement statement, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await units.QueryAsync(statement, row => (sql.ReadGuid(row, 0), row.GetString(1)), cancellationToken);
-        }
-        catch (DbException error) when (sql.IsMissingTable(error))
-        {
-            // A host that only orchestrates runs need not have the workers' tables.
-            return [];
-        }
-    }
+    private Task<IReadOnlyList<(Guid RunId, string Scopes)>> ReadAsync(Sql query, CancellationToken cancellationToken) =>
+        units.QueryAsync(query, row => (row.Id("run_id"), row.Text("places")), cancellationToken);
 
     public void Dispose()
     {

@@ -30,35 +30,30 @@ internal abstract record WakeKey
     internal sealed record Message(Guid RunId, string Name) : WakeKey;
 
     /// <summary>Builds the statement that wakes at most <paramref name="limit"/> steps that wait for this key.</summary>
-    // csharpier-ignore
     public Statement Wake(SqlDialect sql, int limit = 1) =>
-        this switch
-        {
-            Step step => Steps(sql, step.RunId, "step_id = @step", ("step", step.StepId, ColumnKind.Text)),
-            Message message => Steps(
-                sql,
-                message.RunId,
-                $"step_id IN (SELECT step_id FROM {sql.Table("effect_journal")} WHERE run_id = @run AND tool = @tool)",
-                ("tool", MessageTake.WaitPrefix + message.Name, ColumnKind.Text)
-            ),
-            Stop { Scope: null } => new(
-                $"""
-                UPDATE {sql.Table("step_claim")} SET held = FALSE, expires_at = {sql.Now} WHERE id IN (SELECT id FROM {sql.Table("step_claim")} AS c
-                  WHERE state = 'open' AND owner IS NULL AND held AND {StopStore.None(sql, "c.held_places")}
-                  ORDER BY expires_at LIMIT @limit {sql.ForUpdateSkipLocked})
-                """,
-                ("limit", limit, ColumnKind.Int32)
-            ),
-            _ => throw new InvalidOperationException($"{this} has no wake-up of its own."),
-        };
-
-    private static Statement Steps(SqlDialect sql, Guid runId, string which, StatementParameter value) =>
-        new(
-            $"""
-            UPDATE {sql.Table("step_claim")} SET wakes = wakes + 1, expires_at = CASE WHEN owner IS NULL THEN {sql.Now} ELSE expires_at END
-            WHERE run_id = @run AND {which} AND state = 'open' AND (owner IS NOT NULL OR (needs_contract IS NULL AND needs_definition IS NULL))
-            """,
-            ("run", runId, ColumnKind.Uuid),
-            value
+        sql.Statement(
+            this switch
+            {
+                Step step => Steps(step.RunId, $"step_id = {step.StepId}"),
+                Message message => Waiting(message.RunId, MessageTake.WaitPrefix + message.Name),
+                Stop { Scope: null } => Unstopped(limit),
+                _ => throw new InvalidOperationException($"{this} has no wake-up of its own."),
+            }
         );
+
+    private static Sql Steps(Guid runId, Sql which) =>
+        $"""
+            UPDATE coordination.step_claim SET wakes = wakes + 1, expires_at = CASE WHEN owner IS NULL THEN {Sql.Now} ELSE expires_at END
+            WHERE run_id = {runId} AND {which} AND state = 'open' AND (owner IS NOT NULL OR (needs_contract IS NULL AND needs_definition IS NULL))
+            """;
+
+    private static Sql Waiting(Guid runId, string tool) =>
+        Steps(runId, $"step_id IN (SELECT step_id FROM coordination.effect_journal WHERE run_id = {runId} AND tool = {tool})");
+
+    private static Sql Unstopped(int limit) =>
+        $"""
+            UPDATE coordination.step_claim SET held = FALSE, expires_at = {Sql.Now} WHERE id IN (SELECT id FROM coordination.step_claim AS c
+              WHERE state = 'open' AND owner IS NULL AND held AND {Sql.Of(sql => StopStore.None(sql, "c.held_places"))}
+              ORDER BY expires_at LIMIT {limit} {Sql.ForUpdateSkipLocked})
+            """;
 }

@@ -73,6 +73,9 @@ internal abstract class ConversationStore
             cancellationToken
         );
 
+    /// <summary>Builds the query of <see cref="ConversationHead.ReadAsync"/>, for a JSON array of [tenant, agent type, key].</summary>
+    public abstract Sql Heads(string keys);
+
     protected abstract Task LeaveTombstonesAsync(IUnitOfWork work, IReadOnlyList<Guid> ids, CancellationToken cancellationToken);
 
     protected abstract Sql Read(ConversationKey key, int after, int before, int limit, bool newest);

@@ -33,6 +33,14 @@ internal sealed class PostgresConversationStore : ConversationStore
             $"SELECT coordination.conversation_propose({Arguments(claim.Command)}, {changes.Added}, {changes.Replaces}, {changes.State})"
         );
 
+    // A team may not read the table, so this asks the function for the newest turn.
+    public override Sql Heads(string keys) =>
+        $"""
+            SELECT CAST(k.place - 1 AS integer) AS place, t.conversation_id AS id, t.number AS last_turn, t.settled_turn
+            FROM json_array_elements(CAST({keys} AS json)) WITH ORDINALITY k (value, place),
+              coordination.conversation_read(k.value ->> 0, k.value ->> 1, k.value ->> 2, 0, {int.MaxValue}, 1, TRUE) t
+            """;
+
     // A trigger writes them.
     protected override Task LeaveTombstonesAsync(IUnitOfWork work, IReadOnlyList<Guid> ids, CancellationToken cancellationToken) =>
         Task.CompletedTask;

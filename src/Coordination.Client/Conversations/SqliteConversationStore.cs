@@ -124,6 +124,12 @@ internal sealed class SqliteConversationStore : ConversationStore
         }
     }
 
+    public override Sql Heads(string keys) =>
+        $"""
+            SELECT k.key AS place, c.id, c.last_turn, c.settled_turn FROM json_each({keys}) k CROSS JOIN conversation c
+            WHERE c.tenant = k.value ->> 0 AND c.team = '' AND c.agent_type = k.value ->> 1 AND c.key = k.value ->> 2
+            """;
+
     protected override Sql Read(ConversationKey key, int after, int before, int limit, bool newest) =>
         $"""
             SELECT t.conversation_id, t.number, t.run_id, t.message_id, t.status, t.input, t.reply, t.sent_at, t.ended_at, c.settled_turn

@@ -29,33 +29,26 @@ public sealed class EffectClient
     )
     {
         await CallerContext.Leave();
-        var sql = units.Dialect;
         runId = await JoinedRuns.ResolveAsync(units, runId, cancellationToken);
+        var (ofRun, ofStatus) = (Sql.If(runId is not null, $"AND run_id = {runId}"), Sql.If(status is not null, $"AND status = {status}"));
         return await units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT effect_key, run_id, step_id, compensating, tool, class, scope, status, calls, created_at, changed_at
-                  FROM {sql.Table("effect")}
-                WHERE 1 = 1 {(runId is null ? "" : "AND run_id = @run")} {(status is null ? "" : "AND status = @status")}
-                ORDER BY changed_at DESC LIMIT @limit
-                """,
-                ("run", runId, ColumnKind.Uuid),
-                ("status", status, ColumnKind.Text),
-                ("limit", limit, ColumnKind.Int32)
-            ),
+            $"""
+            SELECT effect_key, run_id, step_id, compensating, tool, class, scope, status, calls, created_at, changed_at
+            FROM coordination.effect WHERE 1 = 1 {ofRun} {ofStatus} ORDER BY changed_at DESC LIMIT {limit}
+            """,
             row => new EffectInfo
             {
-                Key = row.GetString(0),
-                RunId = sql.ReadGuid(row, 1),
-                StepId = row.GetString(2),
-                Compensating = row.GetBoolean(3),
-                Tool = row.GetString(4),
-                Class = row.GetString(5),
-                Scope = row.GetString(6),
-                Status = row.GetString(7),
-                Calls = row.GetInt32(8),
-                CreatedAt = sql.ReadTime(row, 9),
-                ChangedAt = sql.ReadTime(row, 10),
+                Key = row.Text("effect_key"),
+                RunId = row.Id("run_id"),
+                StepId = row.Text("step_id"),
+                Compensating = row.Bool("compensating"),
+                Tool = row.Text("tool"),
+                Class = row.Text("class"),
+                Scope = row.Text("scope"),
+                Status = row.Text("status"),
+                Calls = row.Int("calls"),
+                CreatedAt = row.Time("created_at"),
+                ChangedAt = row.Time("changed_at"),
             },
             cancellationToken
         );

@@ -17,9 +17,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
 
     private static readonly string[] WithoutEnd = ["open", "unknown", "accepted"];
 
-    private readonly SqlDialect sql = units.Dialect;
     private readonly CancelledClaims claims = new(units);
-    private readonly string effects = units.Dialect.Table("effect");
     private readonly JournalReader journal = new(units);
     private readonly JournalInsert insert = new(
         units.Dialect,
@@ -108,7 +106,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
         CancellationToken cancellationToken
     )
     {
-        var now = await units.QueryAsync(new Statement($"SELECT {sql.Now}"), row => sql.ReadTime(row, 0), cancellationToken);
+        var now = await units.QueryAsync($"SELECT {Sql.Now} AS now", row => row.Time("now"), cancellationToken);
         var last = (await journal.OfStepAsync(runId, stepId, compensating, cancellationToken)).Last(record =>
             record.Key == key && record.Kind != JournalKind.Decision
         );
@@ -133,33 +131,16 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
     private void Write(IUnitOfWork work, EffectState state, JournalRecord record)
     {
         work.Execute(insert.Of(record));
-        work.Execute(
-            new Statement(
-                $"""
-                UPDATE {effects} SET status = @status, version = version + 1, changed_at = {sql.Now}
-                WHERE run_id = @run AND step_id = @step AND effect_key = @key AND version = @version
-                """,
-                ("status", record.Status, ColumnKind.Text),
-                ("run", record.RunId, ColumnKind.Uuid),
-                ("step", record.StepId, ColumnKind.Text),
-                ("key", record.Key, ColumnKind.Text),
-                ("version", state.Version, ColumnKind.Int32)
-            )
-            {
-                MustAffect = Changed,
-            }
-        );
+        Sql effect = $"run_id = {record.RunId} AND step_id = {record.StepId} AND effect_key = {record.Key}";
+        Sql update = $"""
+            UPDATE coordination.effect SET status = {record.Status}, version = version + 1, changed_at = {Sql.Now}
+            WHERE {effect} AND version = {state.Version}
+            """;
+        work.Execute(update.For(units.Dialect) with { MustAffect = Changed });
         if (record.Status == EnumNames.Of(EffectStatus.NotDone))
         {
             // Release the guard, so that another run can execute the same business effect.
-            work.Execute(
-                new Statement(
-                    $"DELETE FROM {sql.Table("effect_guard")} WHERE run_id = @run AND step_id = @step AND effect_key = @key",
-                    ("run", record.RunId, ColumnKind.Uuid),
-                    ("step", record.StepId, ColumnKind.Text),
-                    ("key", record.Key, ColumnKind.Text)
-                )
-            );
+            work.Execute($"DELETE FROM coordination.effect_guard WHERE {effect}");
         }
     }
 }

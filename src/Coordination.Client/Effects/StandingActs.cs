@@ -10,7 +10,7 @@ internal static class StandingActs
 {
     private const int MaxListed = 100;
 
-    public static Sql Query(SqlDialect sql, Guid runId, bool hasEffects)
+    public static Sql Query(SqlDialect sql, Guid runId, bool hasEffects = true)
     {
         if (!sql.IsSqlite)
         {
@@ -34,9 +34,7 @@ internal static class StandingActs
 
     public static async Task<IReadOnlyList<string>> ReadAsync(IUnitOfWorkFactory units, Guid runId, CancellationToken cancellationToken)
     {
-        var sql = units.Dialect;
-        var hasEffects = !sql.IsSqlite || await units.QueryAsync(sql.TableExists("effect"), _ => true, cancellationToken) is [_];
-        var acts = await units.QueryAsync(Query(sql, runId, hasEffects), row => Describe(row, runId), cancellationToken);
+        var acts = await units.QueryAsync(Query(units.Dialect, runId), row => Describe(row, runId), cancellationToken);
         return acts.Count > MaxListed ? [.. acts.Take(MaxListed), "and more, which `coordination effects list` shows"] : acts;
     }
 

@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Coordination.Persistence;
 
 namespace Coordination.Client;
@@ -12,13 +11,13 @@ internal sealed record FeedRow(long Number, bool EndsRun, FeedEvent Event)
     /// <summary>Begins the progress note that a worker writes for a suspended step.</summary>
     public const string WaitNote = "waits for ";
 
-    /// <summary>Reads the columns of <see cref="FeedSqlV1.Page"/>.</summary>
-    public static FeedRow Read(DbDataReader row, SqlDialect sql)
+    /// <summary>Reads the columns of a page of the feed.</summary>
+    public static FeedRow Read(Row row)
     {
-        var (step, type) = (row.GetString(2), row.GetString(3));
+        var (step, type) = (row.Text("step_id"), row.Text("type"));
         var isGap = type is TextTypes.Dropped or TextTypes.Expired;
         return new FeedRow(
-            row.GetInt64(0),
+            row.Long("seq"),
             type == "ended",
             new FeedEvent
             {
@@ -32,22 +31,20 @@ internal sealed record FeedRow(long Number, bool EndsRun, FeedEvent Event)
                     _ when isGap => FeedEventKind.Gap,
                     _ => step.Length == 0 ? FeedEventKind.Run : FeedEventKind.Step,
                 },
-                RunId = sql.ReadGuid(row, 1),
+                RunId = row.Id("run_id"),
                 StepId = step.Length == 0 ? null : step,
-                At = sql.ReadTime(row, 4),
-                Status = Value(5),
-                Reason = isGap ? type : Value(6),
-                Name = type == "question" ? null : Value(7),
-                QuestionId = type == "question" ? Value(7) : null,
+                At = row.Time("at"),
+                Status = row.TextOrNull("status"),
+                Reason = isGap ? type : row.TextOrNull("reason"),
+                Name = type == "question" ? null : row.TextOrNull("name"),
+                QuestionId = type == "question" ? row.TextOrNull("name") : null,
                 Text =
-                    type == TextTypes.Dropped && Value(7) is null
+                    type == TextTypes.Dropped && row.TextOrNull("name") is null
                         ? $"The step published {LimitDetails.Texts}, or its text could not be stored."
-                        : Value(8),
-                Percent = row.IsDBNull(9) ? null : row.GetInt32(9),
-                BallotId = row.IsDBNull(10) ? null : sql.ReadGuid(row, 10),
+                        : row.TextOrNull("text"),
+                Percent = row.IntOrNull("percent"),
+                BallotId = row.IdOrNull("ballot_id"),
             }
         );
-
-        string? Value(int column) => row.IsDBNull(column) ? null : row.GetString(column);
     }
 }

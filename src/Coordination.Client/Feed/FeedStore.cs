@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Coordination.Persistence;
 
 namespace Coordination.Client;
@@ -6,6 +5,9 @@ namespace Coordination.Client;
 /// <summary>Reads and writes live feeds. Both first copy what has happened in the run's tree into its feed.</summary>
 internal abstract class FeedStore
 {
+    /// <summary>The most events of one page. PostgreSQL's function <c>feed_read</c> has the same limit.</summary>
+    public const int PageSize = 200;
+
     public static FeedStore Of(IUnitOfWorkFactory units) =>
         units.Dialect.IsSqlite ? new SqliteFeedStore(units) : new PostgresFeedStore(units);
 
@@ -19,6 +21,5 @@ internal abstract class FeedStore
     /// <summary>Returns the stored changes of the texts of a claim's step, in order.</summary>
     public abstract Task<IReadOnlyList<TextChange>> TextsAsync(Guid claim, long epoch, CancellationToken cancellationToken);
 
-    protected static TextChange ReadChange(DbDataReader row) =>
-        new(row.GetString(0), row.IsDBNull(1) ? null : row.GetString(1), row.IsDBNull(2) ? null : row.GetString(2));
+    protected static TextChange ReadChange(Row row) => new(row.Text("type"), row.TextOrNull("name"), row.TextOrNull("text"));
 }

@@ -8,18 +8,14 @@ internal sealed class PostgresFeedStore(IUnitOfWorkFactory units) : FeedStore
 {
     public override async Task<FeedPage?[]> ReadAsync(IReadOnlyList<FeedRequest> requests, CancellationToken cancellationToken)
     {
-        var sql = units.Dialect;
+        var (runs, positions) = (requests.Select(request => request.RunId), requests.Select(request => request.After));
         var rows = await units.QueryAsync<(int Request, FeedPage? Page, FeedRow? Row)>(
-            new Statement(
-                "SELECT * FROM coordination.feed_read(@runs, @positions)",
-                ("runs", requests.Select(request => request.RunId).ToArray(), ColumnKind.Uuid),
-                ("positions", requests.Select(request => request.After).ToArray(), ColumnKind.Int64)
-            ),
+            $"SELECT * FROM coordination.feed_read({runs}, {positions})",
             // A row without a type begins a page.
             row =>
-                row.IsDBNull(3)
-                    ? (row.GetInt32(11), new FeedPage(sql.ReadGuid(row, 1), row.GetInt64(0), []), null)
-                    : (row.GetInt32(11), null, FeedRow.Read(row, sql)),
+                row.IsNull("type")
+                    ? (row.Int("request"), new FeedPage(row.Id("run_id"), row.Long("seq"), []), null)
+                    : (row.Int("request"), null, FeedRow.Read(row)),
             cancellationToken
         );
         var pages = new FeedPage?[requests.Count];
@@ -37,22 +33,11 @@ internal sealed class PostgresFeedStore(IUnitOfWorkFactory units) : FeedStore
 
     public override Task<IReadOnlyList<Guid>> WriteAsync(IReadOnlyList<FeedWrite> writes, CancellationToken cancellationToken) =>
         units.QueryAsync(
-            new Statement(
-                "SELECT * FROM coordination.feed_write(@writes)",
-                ("writes", JsonSerializer.Serialize(writes, JsonSerializerOptions.Web), ColumnKind.Text)
-            ),
-            row => row.GetGuid(0),
+            $"SELECT claim FROM coordination.feed_write({JsonSerializer.Serialize(writes, JsonSerializerOptions.Web)}) AS claim",
+            row => row.Id("claim"),
             cancellationToken
         );
 
     public override Task<IReadOnlyList<TextChange>> TextsAsync(Guid claim, long epoch, CancellationToken cancellationToken) =>
-        units.QueryAsync(
-            new Statement(
-                "SELECT * FROM coordination.feed_texts(@claim, @epoch)",
-                ("claim", claim, ColumnKind.Uuid),
-                ("epoch", epoch, ColumnKind.Int64)
-            ),
-            ReadChange,
-            cancellationToken
-        );
+        units.QueryAsync($"SELECT * FROM coordination.feed_texts({claim}, {epoch})", ReadChange, cancellationToken);
 }

@@ -13,15 +13,14 @@ internal static class JoinedRuns
     /// <summary>Returns the run that the submission joined, or else the id itself.</summary>
     public static async Task<Guid> ResolveAsync(IUnitOfWorkFactory units, Guid runId, CancellationToken cancellationToken)
     {
-        var sql = units.Dialect;
         try
         {
-            var query = new Statement($"SELECT {Sql(sql)}", ("run", runId, ColumnKind.Uuid));
-            return (await units.QueryAsync(query, row => sql.ReadGuid(row, 0), cancellationToken))[0];
+            var resolved = Persistence.Sql.Of(Sql, runId);
+            return (await units.QueryAsync($"SELECT {resolved} AS run_id", row => row.Id("run_id"), cancellationToken))[0];
         }
-        catch (DbException error) when (sql.IsMissingTable(error) || error.SqlState == "42501")
+        catch (DbException error) when (units.Dialect.IsMissingTable(error) || error.SqlState == "42501")
         {
-            // The database hosts no runs, or the login has no right to read them.
+            // The client's database has no runs tables yet, or the login has no right to read them.
             return runId;
         }
     }
@@ -33,8 +32,12 @@ internal static class JoinedRuns
     /// <summary>Returns all ids that stand for the same run as this one.</summary>
     public static async Task<IReadOnlyList<Guid>> IdsAsync(IUnitOfWorkFactory units, Guid runId, CancellationToken cancellationToken)
     {
-        var (sql, run) = (units.Dialect, await ResolveAsync(units, runId, cancellationToken));
-        var query = new Statement($"SELECT run_id FROM {sql.Table("own_run")} WHERE joined_run_id = @run", ("run", run, ColumnKind.Uuid));
-        return [run, .. await units.QueryAsync(query, row => sql.ReadGuid(row, 0), cancellationToken)];
+        var run = await ResolveAsync(units, runId, cancellationToken);
+        var joined = await units.QueryAsync(
+            $"SELECT run_id FROM coordination.own_run WHERE joined_run_id = {run}",
+            row => row.Id("run_id"),
+            cancellationToken
+        );
+        return [run, .. joined];
     }
 }

@@ -9,32 +9,25 @@ namespace Coordination.Client;
 internal sealed class OldJournals(IUnitOfWorkFactory units)
 {
     private const int Runs = 100;
-    private readonly SqlDialect sql = units.Dialect;
 
     /// <summary>Deletes one batch of journals whose last record is past retention. Returns the number of runs and whether more may remain.</summary>
     public async Task<(int Runs, bool More)> RemoveAsync(TimeSpan keep, CancellationToken cancellationToken)
     {
-        var (journal, effects, guards) = (sql.Table("effect_journal"), sql.Table("effect"), sql.Table("effect_guard"));
         await using var work = units.Create();
         var old = await work.QueryAsync(
-            new Statement(
-                $"""
-                SELECT first.run_id FROM {journal} AS first
-                WHERE first.seq = 1 AND first.at < (SELECT {sql.NowPlus("@keep")})
-                  AND NOT EXISTS (SELECT 1 FROM {journal} AS later WHERE later.run_id = first.run_id
-                    AND later.at >= (SELECT {sql.NowPlus("@keep")}))
-                ORDER BY first.at LIMIT @limit
-                """,
-                ("keep", -(long)keep.TotalMilliseconds, ColumnKind.Int64),
-                ("limit", Runs, ColumnKind.Int32)
-            ),
-            row => sql.ReadGuid(row, 0),
+            $"""
+            SELECT first.run_id FROM coordination.effect_journal AS first
+            WHERE first.seq = 1 AND first.at < (SELECT {-keep:fromNow})
+              AND NOT EXISTS (SELECT 1 FROM coordination.effect_journal AS later WHERE later.run_id = first.run_id
+                AND later.at >= (SELECT {-keep:fromNow}))
+            ORDER BY first.at LIMIT {Runs}
+            """,
+            row => row.Id("run_id"),
             cancellationToken
         );
-        StatementParameter runs = ("runs", old.ToArray(), ColumnKind.Uuid);
-        work.Execute(new Statement($"DELETE FROM {effects} WHERE {sql.AnyOf("run_id", "@runs")}", runs));
-        work.Execute(new Statement($"DELETE FROM {journal} WHERE {sql.AnyOf("run_id", "@runs")}", runs));
-        work.Execute(new Statement($"DELETE FROM {guards} WHERE held_until < {sql.Now}"));
+        work.Execute($"DELETE FROM coordination.effect WHERE run_id {old:in}");
+        work.Execute($"DELETE FROM coordination.effect_journal WHERE run_id {old:in}");
+        work.Execute($"DELETE FROM coordination.effect_guard WHERE held_until < {Sql.Now}");
         await work.CommitAsync(cancellationToken);
         return (old.Count, old.Count == Runs);
     }

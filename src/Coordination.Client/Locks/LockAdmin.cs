@@ -25,22 +25,16 @@ internal sealed class LockAdmin(EnvelopeFactory envelopes)
         CancellationToken cancellationToken
     )
     {
-        var (sql, table) = (work.Dialect, work.Dialect.Table("lock_request"));
-        const string Held = "tenant = @tenant AND name = @name AND granted_at IS NOT NULL AND closed_until IS NULL";
+        Sql held = $"tenant = {tenant} AND name = {name} AND granted_at IS NOT NULL AND closed_until IS NULL";
         var marked = await work.QueryAsync(
-            new Statement(
-                $"""
-                UPDATE {table} SET released_by = @by WHERE {Held} AND released_by IS NULL
-                  AND (run_id = @run OR EXISTS (SELECT 1 FROM (SELECT path AS above FROM {table} WHERE {Held} AND run_id = @run AND path <> scope) AS h
-                    WHERE substr(scope, 1, length(above)) = above))
-                RETURNING run_id
-                """,
-                ("tenant", tenant, ColumnKind.Text),
-                ("name", name, ColumnKind.Text),
-                ("run", holder, ColumnKind.Uuid),
-                ("by", Text.Bounded(by, 200), ColumnKind.Text)
-            ),
-            row => sql.ReadGuid(row, 0),
+            $"""
+            UPDATE coordination.lock_request SET released_by = {Text.Bounded(by, 200)} WHERE {held} AND released_by IS NULL
+              AND (run_id = {holder} OR EXISTS (
+                SELECT 1 FROM (SELECT path AS above FROM coordination.lock_request WHERE {held} AND run_id = {holder} AND path <> scope) AS h
+                WHERE substr(scope, 1, length(above)) = above))
+            RETURNING run_id
+            """,
+            row => row.Id("run_id"),
             cancellationToken
         );
         List<Guid> runs = [.. marked.Distinct()];

@@ -88,9 +88,9 @@ internal sealed class SqliteMessageStore : MessageStore
             SELECT {runId}, {id}, {name}, {message.Bytes}, {Sql.Now}, {message.SentBy}, {message.Tenant}, {isEarly}, {payload}
             WHERE (SELECT count(*) < {MessageRules.MaxMessages} AND total(bytes) + {message.Bytes} <= {MessageRules.MaxBytesOfRun}
               FROM run_message WHERE run_id = {runId})
-            RETURNING EXISTS (SELECT 1 FROM sqlite_master WHERE name = 'effect_journal') AS has_workers
+            RETURNING 1
             """,
-            row => row.Bool("has_workers"),
+            _ => true,
             cancellationToken
         );
         if (inserted is [true])

@@ -76,14 +76,12 @@ internal sealed class MessageSender(
     /// <summary>Whether the outbox has a submission of the run without a business scope. A team sees only its own rows.</summary>
     private async Task<bool> IsInOutboxAsync(Guid runId, CancellationToken cancellationToken)
     {
-        var sql = units.Dialect;
         var submissions = await units.QueryAsync(
-            new Statement(
-                $"SELECT body FROM {sql.Table("outbox")} WHERE due_at <= (SELECT {sql.NowPlus("60000")}) AND group_id = @run "
-                    + "AND message_type LIKE 'run.submit.%' LIMIT 1",
-                ("run", runId, ColumnKind.Uuid)
-            ),
-            row => UntrustedJson.Parse(row.GetFieldValue<byte[]>(0)),
+            $"""
+            SELECT body FROM coordination.outbox
+            WHERE due_at <= (SELECT {TimeSpan.FromMinutes(1):fromNow}) AND group_id = {runId} AND message_type LIKE 'run.submit.%' LIMIT 1
+            """,
+            row => UntrustedJson.Parse(row.Bytes("body")),
             cancellationToken
         );
         return submissions is [{ } submission] && submission.At("businessScope").AsString() is null;

@@ -11,16 +11,12 @@ internal static class RerunTable
     /// <param name="fromStep">Null if the whole plan was submitted again.</param>
     /// <param name="requestedBy">Who asked.</param>
     public static Statement Link(SqlDialect sql, Guid runId, Guid sourceRunId, string? fromStep, string requestedBy) =>
-        new(
+        sql.Statement(
             $"""
-            INSERT INTO {sql.Table("run_rerun")} (run_id, source_run_id, original_run_id, from_step, requested_by)
-            VALUES (@run, @source, COALESCE((SELECT original_run_id FROM {sql.Table("run_rerun")} WHERE run_id = @source), @source),
-              @step, @by)
+            INSERT INTO coordination.run_rerun (run_id, source_run_id, original_run_id, from_step, requested_by)
+            VALUES ({runId}, {sourceRunId},
+              COALESCE((SELECT original_run_id FROM coordination.run_rerun WHERE run_id = {sourceRunId}), {sourceRunId}), {fromStep}, {requestedBy})
             ON CONFLICT (run_id) DO NOTHING
-            """,
-            ("run", runId, ColumnKind.Uuid),
-            ("source", sourceRunId, ColumnKind.Uuid),
-            ("step", fromStep, ColumnKind.Text),
-            ("by", requestedBy, ColumnKind.Text)
+            """
         );
 }

@@ -21,7 +21,7 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
 
     private readonly FeedPoll<FeedRequest, FeedPage> poll = new(
         FeedStore.Of(units).ReadAsync,
-        page => page.Rows.Count == FeedSqlV1.PageSize,
+        page => page.Rows.Count == FeedStore.PageSize,
         time
     );
 

@@ -8,63 +8,45 @@ namespace Coordination.Client;
 /// <summary>Reads runs through the views <c>own_run</c> and <c>own_rejection</c>, which show a team only its own rows.</summary>
 internal sealed class RunQueries(IUnitOfWorkFactory units)
 {
-    private readonly string rejectionColumns =
-        "'rejected', reason, NULL, NULL, NULL, at, run_id, NULL, NULL, NULL, problems, NULL, at, NULL, "
-        + ErasureTime.Of(units.Dialect, "j.run_id")
-        + ", NULL";
+    private const string OwnOrJoined = "COALESCE(r.joined_run_id, r.run_id)";
 
-    private readonly string columns =
-        "status, reason, failed_step, compensated, outputs, deadline_at, run_id, joined_run_id, detail, not_compensated, NULL AS problems, "
-        + BudgetStore.CostOfRun(units.Dialect, "COALESCE(r.joined_run_id, r.run_id)")
-        + ", ended_at, missing, "
-        + ErasureTime.Of(units.Dialect, "COALESCE(r.joined_run_id, r.run_id)")
-        + ", plan_hash";
+    private static readonly Sql Runs = $"""
+        SELECT status, reason, failed_step, compensated, outputs, deadline_at, run_id, joined_run_id, detail, not_compensated, NULL AS problems,
+          {Sql.Of(sql => BudgetStore.CostOfRun(sql, OwnOrJoined))} AS cost, ended_at, missing,
+          {Sql.Of(sql => ErasureTime.Of(sql, OwnOrJoined))} AS erased_at, plan_hash
+        FROM coordination.own_run r
+        """;
 
-    private readonly SqlDialect sql = units.Dialect;
-    private readonly string runs = units.Dialect.Table("own_run");
-    private readonly string rejections = units.Dialect.Table("own_rejection");
+    /// <summary>The rejections of ids that have no run, in the columns of <see cref="Runs"/>.</summary>
+    private static readonly Sql Rejections = $"""
+        SELECT 'rejected', reason, NULL, NULL, NULL, at, run_id, NULL, NULL, NULL, problems, NULL, at, NULL,
+          {Sql.Of(sql => ErasureTime.Of(sql, "j.run_id"))}, NULL
+        FROM coordination.own_rejection j WHERE NOT EXISTS (SELECT 1 FROM coordination.own_run r WHERE r.run_id = j.run_id)
+        """;
+
     private readonly RunTreeQueries trees = new(units);
     private readonly KeyedRead<Earlier> earlier = Earlier.Query(units.Dialect);
 
     /// <summary>Returns those of the given runs that have ended or were rejected.</summary>
     public Task<IReadOnlyList<RunInfo>> EndedAsync(Guid[] runIds, CancellationToken cancellationToken) =>
-        QueryAsync(
-            new Statement(
-                $"""
-                SELECT {columns} FROM {runs} r WHERE {sql.AnyOf("run_id", "@runs")} AND ended_at IS NOT NULL
-                UNION ALL SELECT {rejectionColumns} FROM {Rejected}
-                """,
-                ("runs", runIds, ColumnKind.Uuid)
-            ),
-            Read,
+        ReadAsync(
+            $"{Runs} WHERE run_id {runIds:in} AND ended_at IS NOT NULL UNION ALL {Rejections} AND run_id {runIds:in}",
             cancellationToken
         );
 
     /// <summary>Returns those of the given runs that were accepted or rejected. A run can have several rejections.</summary>
     public Task<IReadOnlyList<RunInfo>> SubmittedAsync(Guid[] runIds, CancellationToken cancellationToken) =>
-        QueryAsync(
-            new Statement(
-                $"""
-                SELECT {columns} FROM {runs} r WHERE {sql.AnyOf("run_id", "@runs")}
-                UNION ALL SELECT {rejectionColumns} FROM {Rejected}
-                """,
-                ("runs", runIds, ColumnKind.Uuid)
-            ),
-            Read,
-            cancellationToken
-        );
+        ReadAsync($"{Runs} WHERE run_id {runIds:in} UNION ALL {Rejections} AND run_id {runIds:in}", cancellationToken);
 
-    private string Rejected =>
-        $"{rejections} j WHERE {sql.AnyOf("run_id", "@runs")} AND NOT EXISTS (SELECT 1 FROM {runs} r WHERE r.run_id = j.run_id)";
-
-    private async Task<IReadOnlyList<T>> QueryAsync<T>(Statement query, Func<DbDataReader, T> read, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<RunInfo>> ReadAsync(Sql query, CancellationToken cancellationToken)
     {
         try
         {
-            return await units.QueryAsync(query, read, cancellationToken);
+            return await units.QueryAsync(query, Read, cancellationToken);
         }
-        catch (DbException error) when (sql.IsSqlite && sql.IsMissingTable(error))
+        catch (DbException error) when (units.Dialect.IsSqlite && units.Dialect.IsMissingTable(error))
         {
+            // The program uses only the store or agents, or has not yet migrated its file.
             throw new InvalidOperationException(
                 "The database has no tables for runs. Call AddRuns() in AddCoordination, and start the host.",
                 error
@@ -72,34 +54,34 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
         }
     }
 
-    private RunInfo Read(DbDataReader row) =>
+    private static RunInfo Read(Row row) =>
         new()
         {
-            RunId = sql.ReadGuid(row, 6),
-            Status = row.GetString(0).ToLowerInvariant(),
-            Reason = Text(row, 1),
-            FailedStep = Text(row, 2),
-            Compensated = Texts(row, 3),
-            NotCompensated = Texts(row, 9),
-            Missing = Texts(row, 13),
-            Outputs = Text(row, 4) is { } outputs
+            RunId = row.Id("run_id"),
+            Status = row.Text("status").ToLowerInvariant(),
+            Reason = row.TextOrNull("reason"),
+            FailedStep = row.TextOrNull("failed_step"),
+            Compensated = row.Texts("compensated"),
+            NotCompensated = row.Texts("not_compensated"),
+            Missing = row.Texts("missing"),
+            Outputs = row.TextOrNull("outputs") is { } outputs
                 ? JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(outputs)!
                 : new Dictionary<string, JsonElement>(StringComparer.Ordinal),
-            DeadlineAt = sql.ReadTime(row, 5),
-            JoinedRunId = row.IsDBNull(7) ? null : sql.ReadGuid(row, 7),
-            EndedAt = row.IsDBNull(12) ? null : sql.ReadTime(row, 12),
-            ErasedAt = row.IsDBNull(14) ? null : sql.ReadTime(row, 14),
-            PlanHash = Text(row, 15),
-            Detail = Text(row, 8) ?? (row.IsDBNull(2) ? LimitOfRun(row) : null),
-            Cost = RunCost.Parse(Text(row, 11)),
-            Problems = Text(row, 10) is { } problems ? JsonSerializer.Deserialize<JsonElement>(problems) : null,
+            DeadlineAt = row.Time("deadline_at"),
+            JoinedRunId = row.IdOrNull("joined_run_id"),
+            EndedAt = row.TimeOrNull("ended_at"),
+            ErasedAt = row.TimeOrNull("erased_at"),
+            PlanHash = row.TextOrNull("plan_hash"),
+            Detail = row.TextOrNull("detail") ?? (row.IsNull("failed_step") ? LimitOfRun(row) : null),
+            Cost = RunCost.Parse(row.TextOrNull("cost")),
+            Problems = row.JsonOrNull("problems"),
         };
 
-    private string? LimitOfRun(DbDataReader row) =>
-        Text(row, 1) switch
+    private static string? LimitOfRun(Row row) =>
+        row.TextOrNull("reason") switch
         {
-            _ when row.GetString(0).Equals(RunInfo.Rejected, StringComparison.OrdinalIgnoreCase) => null,
-            Contracts.ReasonCode.DeadlineExceeded => LimitDetails.Deadline(sql.ReadTime(row, 5)),
+            _ when row.Text("status").Equals(RunInfo.Rejected, StringComparison.OrdinalIgnoreCase) => null,
+            Contracts.ReasonCode.DeadlineExceeded => LimitDetails.Deadline(row.Time("deadline_at")),
             Contracts.ReasonCode.LockTimeout => LimitDetails.RunHold,
             _ => null,
         };
@@ -107,27 +89,24 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     /// <summary>Returns the run or its rejection. A rejection counts only if it is later than <paramref name="refusedAt"/>.</summary>
     public async Task<RunInfo?> FindAsync(Guid runId, CancellationToken cancellationToken, DateTimeOffset? refusedAt = null)
     {
-        var id = new StatementParameter("run", runId, ColumnKind.Uuid);
-        var found = await QueryAsync(new Statement($"SELECT {columns} FROM {runs} r WHERE run_id = @run", id), Read, cancellationToken);
+        var found = await ReadAsync($"{Runs} WHERE run_id = {runId}", cancellationToken);
         if (found.Count > 0)
         {
             return found[0];
         }
 
         var refused = await units.QueryAsync(
-            new Statement(
-                $"SELECT reason, problems, {ErasureTime.Of(sql, "@run")} FROM {rejections} "
-                    + $"WHERE run_id = @run {(refusedAt is null ? "" : "AND at > @at ")}ORDER BY at DESC",
-                id,
-                ("at", refusedAt, ColumnKind.Time)
-            ),
+            $"""
+            SELECT reason, problems, {Sql.Of(ErasureTime.Of, runId)} AS erased_at FROM coordination.own_rejection
+            WHERE run_id = {runId} {Sql.If(refusedAt is not null, $"AND at > {refusedAt}")} ORDER BY at DESC
+            """,
             row => new RunInfo
             {
                 RunId = runId,
                 Status = "rejected",
-                Reason = Text(row, 0),
-                ErasedAt = row.IsDBNull(2) ? null : sql.ReadTime(row, 2),
-                Problems = Text(row, 1) is { } problems ? JsonSerializer.Deserialize<JsonElement>(problems) : null,
+                Reason = row.TextOrNull("reason"),
+                ErasedAt = row.TimeOrNull("erased_at"),
+                Problems = row.JsonOrNull("problems"),
             },
             cancellationToken
         );
@@ -183,17 +162,20 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
 
         public static KeyedRead<Earlier> Query(SqlDialect sql)
         {
+            var (runs, rejections) = (sql.Table("own_run"), sql.Table("own_rejection"));
             string Columns(string id) =>
-                $"{id}, (SELECT max(plan_hash) FROM {sql.Table("own_run")} WHERE run_id = {id}), "
-                + $"(SELECT max(at) FROM {sql.Table("own_rejection")} WHERE run_id = {id}), "
-                + $"{ErasureTime.Of(sql, id)}, (SELECT max(1) FROM {sql.Table("own_run")} WHERE run_id = {id})";
+                $"""
+                    {id}, (SELECT max(plan_hash) FROM {runs} WHERE run_id = {id}) AS plan_hash,
+                    (SELECT max(at) FROM {rejections} WHERE run_id = {id}) AS refused_at,
+                    {ErasureTime.Of(sql, id)} AS erased_at, (SELECT max(1) FROM {runs} WHERE run_id = {id}) AS has_run
+                    """;
             return new KeyedRead<Earlier>(
                 $"SELECT {Columns("k.id")} FROM {sql.Keys("@ids")} AS k",
                 $"SELECT {Columns("@id")}",
-                row => new Earlier(Text(row, 1), row.IsDBNull(2) ? null : sql.ReadTime(row, 2), !row.IsDBNull(3))
+                sql.ByName(row => new Earlier(row.TextOrNull("plan_hash"), row.TimeOrNull("refused_at"), !row.IsNull("erased_at"))
                 {
-                    HasRun = !row.IsDBNull(4),
-                }
+                    HasRun = !row.IsNull("has_run"),
+                })
             );
         }
     }
@@ -201,27 +183,21 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     /// <summary>Returns the dead-lettered submissions of those given runs that never started.</summary>
     public Task<IReadOnlyList<ParkedSubmission>> ParkedAsync(Guid[] runIds, CancellationToken cancellationToken) =>
         units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT id, reason, detail, group_id FROM {sql.Table("own_submission_letter")} d
-                WHERE {sql.AnyOf("group_id", "@runs")} AND NOT EXISTS (SELECT 1 FROM {runs} r WHERE r.run_id = d.group_id)
-                """,
-                ("runs", runIds, ColumnKind.Uuid)
-            ),
-            row => new ParkedSubmission(row.GetInt64(0), row.GetString(1), row.GetString(2), sql.ReadGuid(row, 3)),
+            $"""
+            SELECT id, reason, detail, group_id FROM coordination.own_submission_letter d
+            WHERE group_id {runIds:in} AND NOT EXISTS (SELECT 1 FROM coordination.own_run r WHERE r.run_id = d.group_id)
+            """,
+            row => new ParkedSubmission(row.Long("id"), row.Text("reason"), row.Text("detail"), row.Id("group_id")),
             cancellationToken
         );
 
     /// <summary>Whether the run's submission waits in the outbox. The bound on the due time lets an index skip the timers.</summary>
     public async Task<bool> IsSubmittedAsync(Guid runId, CancellationToken cancellationToken) =>
         await units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT 1 FROM {sql.Table("outbox")}
-                WHERE due_at < (SELECT {sql.NowPlus("60000")}) AND group_id = @run AND message_type LIKE 'run.submit.%' LIMIT 1
-                """,
-                ("run", runId, ColumnKind.Uuid)
-            ),
+            $"""
+            SELECT 1 FROM coordination.outbox
+            WHERE due_at < (SELECT {TimeSpan.FromMinutes(1):fromNow}) AND group_id = {runId} AND message_type LIKE 'run.submit.%' LIMIT 1
+            """,
             _ => true,
             cancellationToken
         )
@@ -231,8 +207,8 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     public Task<string?> TenantAsync(Guid runId, CancellationToken cancellationToken) =>
         IfHostedAsync(async () =>
             await units.QueryAsync(
-                new Statement($"SELECT tenant FROM {runs} WHERE run_id = @run", ("run", runId, ColumnKind.Uuid)),
-                row => row.GetString(0),
+                $"SELECT tenant FROM coordination.own_run WHERE run_id = {runId}",
+                row => row.Text("tenant"),
                 cancellationToken
             )
                 is [var tenant, ..]
@@ -247,8 +223,9 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
         {
             return await read();
         }
-        catch (DbException error) when (sql.IsMissingTable(error))
+        catch (DbException error) when (units.Dialect.IsMissingTable(error))
         {
+            // A submit-only program can write to the outbox of a database that has no runs tables yet.
             return default;
         }
     }
@@ -290,22 +267,19 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     /// <summary>Reads the open questions with their text on one line, up to 2,000 characters.</summary>
     private Task<IReadOnlyList<OpenQuestion>> PreviewsAsync(Guid[]? runIds, CancellationToken cancellationToken) =>
         units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT run_id, step_id, question_id, waiting_on, wait_ends_at FROM {sql.Table("coord_v1_steps")}
-                WHERE question_id IS NOT NULL AND waiting_on IS NOT NULL {(runIds is null ? "" : "AND " + sql.AnyOf("run_id", "@runs"))}
-                ORDER BY run_id, position LIMIT {MostQuestions}
-                """,
-                [.. runIds is not null ? [("runs", runIds, ColumnKind.Uuid)] : Array.Empty<StatementParameter>()]
-            ),
+            $"""
+            SELECT run_id, step_id, question_id, waiting_on, wait_ends_at FROM coordination.coord_v1_steps
+            WHERE question_id IS NOT NULL AND waiting_on IS NOT NULL {Sql.If(runIds is not null, $"AND run_id {runIds ?? []:in}")}
+            ORDER BY run_id, position LIMIT {MostQuestions:literal}
+            """,
             row => new OpenQuestion
             {
-                RunId = sql.ReadGuid(row, 0),
-                StepId = row.GetString(1),
-                QuestionId = row.GetString(2),
+                RunId = row.Id("run_id"),
+                StepId = row.Text("step_id"),
+                QuestionId = row.Text("question_id"),
                 // The column has the question's text after a prefix with its id.
-                Question = row.GetString(3)[$"an answer to '{row.GetString(2)}': ".Length..],
-                EndsAt = row.IsDBNull(4) ? null : sql.ReadTime(row, 4),
+                Question = row.Text("waiting_on")[$"an answer to '{row.Text("question_id")}': ".Length..],
+                EndsAt = row.TimeOrNull("wait_ends_at"),
             },
             cancellationToken
         );
@@ -318,52 +292,33 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
         CancellationToken cancellationToken
     )
     {
-        IEnumerable<InputRequired>? asked;
+        var questions = units.Dialect.TeamLogin is null
+            ? (Sql)$"coordination.coord_v1_payloads WHERE kind = 'question'"
+            : (Sql)$"coordination.own_question WHERE TRUE";
+        IReadOnlyList<InputRequired> asked;
         try
         {
-            // The view comes with the monitor's tables. A process that hosts runs without them has the run's row.
-            var questions = sql.TeamLogin is null
-                ? $"{sql.Table("coord_v1_payloads")} WHERE kind = 'question'"
-                : $"{sql.Table("own_question")} WHERE TRUE";
-            asked =
-                await ReadAsync($"body FROM {questions}", body => [Parse<InputRequired>(body)])
-                ?? await ReadAsync(
-                    $"content FROM {sql.Table("whole_run")} WHERE content IS NOT NULL",
-                    content =>
-                        [.. Parse<Dictionary<string, StoredStep>>(content).Values.Select(step => step.Question).OfType<InputRequired>()]
-                );
+            asked = await units.QueryAsync(
+                $"SELECT body FROM {questions} AND run_id {runIds:in}",
+                row => JsonSerializer.Deserialize<InputRequired>(row.Text("body"), JsonSerializerOptions.Web)!,
+                cancellationToken
+            );
         }
-        catch (DbException error) when (error.SqlState == DatabaseSetup.NotAllowed)
+        catch (DbException error) when (units.Dialect.IsMissingTable(error) || error.SqlState == DatabaseSetup.NotAllowed)
         {
-            asked = null;
+            // The schema is older than this client, or the login may not read questions.
+            asked = [];
         }
 
-        return (asked ?? []).ToDictionary(question => (question.RunId, question.StepId, question.QuestionId));
-
-        Task<IEnumerable<InputRequired>?> ReadAsync(string source, Func<string, InputRequired[]> read) =>
-            IfHostedAsync<IEnumerable<InputRequired>>(async () =>
-            {
-                var query = new Statement($"SELECT {source} AND {sql.AnyOf("run_id", "@runs")}", ("runs", runIds, ColumnKind.Uuid));
-                return (await units.QueryAsync(query, row => read(row.GetString(0)), cancellationToken)).SelectMany(found => found);
-            });
-
-        static T Parse<T>(string json) => JsonSerializer.Deserialize<T>(json, JsonSerializerOptions.Web)!;
+        return asked.ToDictionary(question => (question.RunId, question.StepId, question.QuestionId));
     }
-
-    /// <summary>What the client needs of a step's content in the run's row.</summary>
-    private sealed record StoredStep(InputRequired? Question);
 
     public Task<IReadOnlyList<string>> AgentTypesAsync(CancellationToken cancellationToken) =>
         units.QueryAsync(
-            new Statement($"SELECT DISTINCT agent_type FROM {sql.Table("coord_v1_agents")} ORDER BY agent_type"),
-            row => row.GetString(0),
+            $"SELECT DISTINCT agent_type FROM coordination.coord_v1_agents ORDER BY agent_type",
+            row => row.Text("agent_type"),
             cancellationToken
         );
-
-    private static List<string> Texts(DbDataReader row, int column) =>
-        Text(row, column) is { } texts ? JsonSerializer.Deserialize<List<string>>(texts)! : [];
-
-    private static string? Text(DbDataReader row, int column) => row.IsDBNull(column) ? null : row.GetString(column);
 }
 
 /// <summary>The submission of a run as a dead letter.</summary>

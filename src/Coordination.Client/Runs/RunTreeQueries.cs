@@ -25,7 +25,7 @@ internal sealed class RunTreeQueries(IUnitOfWorkFactory units)
         IEnumerable<Guid> From(Guid run) => byParent[run].SelectMany(From).Prepend(run);
     }
 
-    /// <summary>Returns the root of each run, or nothing if the schema or the login's rights are older than this client.</summary>
+    /// <summary>Returns the root of each run, or nothing if this login cannot read the trees.</summary>
     public async Task<IReadOnlyDictionary<Guid, Guid>> RootsAsync(Guid[] runIds, CancellationToken cancellationToken)
     {
         var roots = runIds.ToDictionary(run => run);
@@ -43,6 +43,7 @@ internal sealed class RunTreeQueries(IUnitOfWorkFactory units)
         }
         catch (DbException error) when (units.Dialect.IsMissingTable(error) || error.SqlState == DatabaseSetup.NotAllowed)
         {
+            // The schema or the login's rights are older than this client.
             roots.Clear();
         }
 

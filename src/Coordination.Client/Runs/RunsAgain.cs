@@ -18,19 +18,16 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
     {
         var again = IdOf(runId);
         var found = await units.QueryAsync(
-            new Statement(
-                $"SELECT tenant, requester, business_scope, plan, watched_by, priority, fairness_key FROM {units.Dialect.Table("run")} WHERE run_id = @run",
-                ("run", runId, ColumnKind.Uuid)
-            ),
+            $"SELECT tenant, requester, business_scope, plan, watched_by, priority, fairness_key FROM coordination.run WHERE run_id = {runId}",
             row =>
                 (
-                    Tenant: row.GetString(0),
-                    Requester: row.GetString(1),
-                    Scope: row.IsDBNull(2) ? null : row.GetString(2),
-                    Plan: row.GetString(3),
-                    Watchers: row.IsDBNull(4) ? "" : row.GetString(4),
-                    Priority: row.IsDBNull(5) ? null : row.GetString(5),
-                    FairnessKey: row.IsDBNull(6) ? null : row.GetString(6)
+                    Tenant: row.Text("tenant"),
+                    Requester: row.Text("requester"),
+                    Scope: row.TextOrNull("business_scope"),
+                    Plan: row.Text("plan"),
+                    Watchers: row.TextOrNull("watched_by") ?? "",
+                    Priority: row.TextOrNull("priority"),
+                    FairnessKey: row.TextOrNull("fairness_key")
                 ),
             cancellationToken
         );

@@ -36,10 +36,10 @@ internal sealed class ScheduleStore(IUnitOfWorkFactory units, EnvelopeFactory en
         do
         {
             // A purge can remove an old deleted row between these statements.
-            await table.ReserveAsync(work, wanted, cancellationToken);
-            stored = await table.LockAsync(work, wanted.Tenant, wanted.Name, cancellationToken);
+            await ScheduleTable.ReserveAsync(work, wanted, cancellationToken);
+            stored = await ScheduleTable.LockAsync(work, wanted.Tenant, wanted.Name, cancellationToken);
         } while (stored is null);
-        if (stored.IsDeleted && await table.CountAsync(work, cancellationToken) >= MaxSchedules)
+        if (stored.IsDeleted && await ScheduleTable.CountAsync(work, cancellationToken) >= MaxSchedules)
         {
             throw new InvalidOperationException($"An installation can have {MaxSchedules:N0} schedules. Delete one first.");
         }
@@ -94,7 +94,7 @@ internal sealed class ScheduleStore(IUnitOfWorkFactory units, EnvelopeFactory en
                 var state = paused
                     ? ScheduleRules.Pause(stored.State, CronTimes.TryParse(stored.Options), now)
                     : ScheduleRules.Begin(stored.State, TimesOf(stored), now);
-                work.Execute(table.Move(stored.Id, state));
+                work.Execute(ScheduleTable.Move(stored.Id, state));
                 return await CommitAsync(work, audit, cancellationToken);
             },
             cancellationToken
@@ -106,8 +106,8 @@ internal sealed class ScheduleStore(IUnitOfWorkFactory units, EnvelopeFactory en
             name,
             (work, stored, _) =>
             {
-                work.Execute(table.Move(stored.Id, new ScheduleState { HandledAt = stored.State.HandledAt }));
-                work.Execute(table.Delete(stored.Id));
+                work.Execute(ScheduleTable.Move(stored.Id, new ScheduleState { HandledAt = stored.State.HandledAt }));
+                work.Execute(ScheduleTable.Delete(stored.Id));
                 work.Execute(table.Purge());
                 return CommitAsync(work, audit, cancellationToken);
             },
@@ -131,7 +131,7 @@ internal sealed class ScheduleStore(IUnitOfWorkFactory units, EnvelopeFactory en
             {
                 if (
                     stored.Options.Overlap == ScheduleOverlap.Skip
-                    && await table.RunningAsync(work, stored, cancellationToken) is { } running
+                    && await ScheduleTable.RunningAsync(work, stored, cancellationToken) is { } running
                 )
                 {
                     throw new InvalidOperationException(
@@ -152,15 +152,15 @@ internal sealed class ScheduleStore(IUnitOfWorkFactory units, EnvelopeFactory en
     {
         var now = await clock.NowAsync(cancellationToken);
         await using var work = units.Create(alone: true);
-        if (await table.TryLockAsync(work, id, cancellationToken) is not { } stored || !(stored.State.NextAt <= now))
+        if (await ScheduleTable.TryLockAsync(work, id, cancellationToken) is not { } stored || !(stored.State.NextAt <= now))
         {
             return null;
         }
 
         var times = TimesOf(stored);
-        var isRunning = await table.RunningAsync(work, stored, cancellationToken) is not null;
+        var isRunning = await ScheduleTable.RunningAsync(work, stored, cancellationToken) is not null;
         var (state, start) = ScheduleRules.Advance(stored.State, stored.Options, times, now, isRunning);
-        work.Execute(table.Move(id, state));
+        work.Execute(ScheduleTable.Move(id, state));
         if (start is { } occurrence)
         {
             Submit(work, stored, ScheduleRuns.IdOf(id, occurrence), times.InZone(occurrence), now);
@@ -172,15 +172,14 @@ internal sealed class ScheduleStore(IUnitOfWorkFactory units, EnvelopeFactory en
 
     public async Task<ScheduleInfo?> FindAsync(string tenant, string name, bool withPlan, CancellationToken cancellationToken)
     {
-        var query = new Statement($"{table.Infos(withPlan)} WHERE tenant = @tenant AND name = @name", ScheduleTable.Key(tenant, name));
+        var query = units.Dialect.Statement($"{Sql.Raw(table.Infos(withPlan))} WHERE tenant = {tenant} AND name = {name}");
         return await units.QueryAsync(query, table.ReadInfo, cancellationToken) is [var found] ? found : null;
     }
 
     public Task<IReadOnlyList<ScheduleInfo>> ListAsync(string? tenant, CancellationToken cancellationToken) =>
         units.QueryAsync(
-            new Statement(
-                $"{table.Infos(withPlan: false)} WHERE tenant = COALESCE(@tenant, tenant) ORDER BY tenant, name",
-                ("tenant", tenant, ColumnKind.Text)
+            units.Dialect.Statement(
+                $"{Sql.Raw(table.Infos(withPlan: false))} WHERE tenant = COALESCE({tenant}, tenant) ORDER BY tenant, name"
             ),
             table.ReadInfo,
             cancellationToken
@@ -188,7 +187,7 @@ internal sealed class ScheduleStore(IUnitOfWorkFactory units, EnvelopeFactory en
 
     private static CronTimes TimesOf(Schedule schedule) => CronTimes.Parse(schedule.Options.Cron, schedule.Options.Zone);
 
-    private async Task<ScheduleChange> RedefineAsync(
+    private static async Task<ScheduleChange> RedefineAsync(
         IUnitOfWork work,
         Schedule stored,
         Schedule wanted,
@@ -202,11 +201,11 @@ internal sealed class ScheduleStore(IUnitOfWorkFactory units, EnvelopeFactory en
             return ScheduleChange.Unchanged;
         }
 
-        work.Execute(table.Define(wanted));
+        work.Execute(ScheduleTable.Define(wanted));
         if (stored.IsDeleted || (stored.Options.Cron, stored.Options.Zone) != (wanted.Options.Cron, wanted.Options.Zone))
         {
             work.Execute(
-                table.Move(stored.Id, ScheduleRules.Retime(stored.State, CronTimes.TryParse(stored.Options), TimesOf(wanted), now))
+                ScheduleTable.Move(stored.Id, ScheduleRules.Retime(stored.State, CronTimes.TryParse(stored.Options), TimesOf(wanted), now))
             );
         }
 
@@ -223,7 +222,7 @@ internal sealed class ScheduleStore(IUnitOfWorkFactory units, EnvelopeFactory en
     {
         var now = await clock.NowAsync(cancellationToken);
         await using var work = units.Create(alone: true);
-        return await table.LockAsync(work, tenant, name, cancellationToken) is { IsDeleted: false } stored
+        return await ScheduleTable.LockAsync(work, tenant, name, cancellationToken) is { IsDeleted: false } stored
             ? await change(work, stored, now)
             : ScheduleChange.NotFound;
     }
@@ -247,6 +246,6 @@ internal sealed class ScheduleStore(IUnitOfWorkFactory units, EnvelopeFactory en
             Deadline = occurrence.ToUniversalTime() + schedule.Options.Deadline,
         };
         RunCommands.Send(work, ScheduleRuns.Submission(schedule, runId, occurrence, now), envelope);
-        work.Execute(table.Submitted(schedule.Id, runId, occurrence));
+        work.Execute(ScheduleTable.Submitted(schedule.Id, runId, occurrence));
     }
 }

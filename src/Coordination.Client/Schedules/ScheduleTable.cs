@@ -15,58 +15,41 @@ internal sealed class ScheduleTable(SqlDialect sql)
     /// <summary>How long a submission without a trace in the database counts as pending.</summary>
     private const long InTransitMs = 600_000;
 
-    private readonly string table = sql.Table("schedule");
-
     /// <summary>Locks a schedule, which may be deleted.</summary>
-    public async Task<Schedule?> LockAsync(IUnitOfWork work, string tenant, string name, CancellationToken cancellationToken)
-    {
-        var query = new Statement(
-            $"SELECT {Columns}, plan FROM {table} WHERE tenant = @tenant AND name = @name {sql.ForUpdate}",
-            Key(tenant, name)
-        );
-        return await work.QueryAsync(query, Read, cancellationToken) is [var row] ? row : null;
-    }
+    public static Task<Schedule?> LockAsync(IUnitOfWork work, string tenant, string name, CancellationToken cancellationToken) =>
+        FindAsync(work, $"tenant = {tenant} AND name = {name} {Sql.ForUpdate}", cancellationToken);
 
     /// <summary>Locks a schedule, unless another transaction has locked it.</summary>
-    public async Task<Schedule?> TryLockAsync(IUnitOfWork work, Guid id, CancellationToken cancellationToken)
-    {
-        var query = new Statement($"SELECT {Columns}, plan FROM {table} WHERE id = @id {sql.ForUpdateSkipLocked}", Id(id));
-        return await work.QueryAsync(query, Read, cancellationToken) is [var row] ? row : null;
-    }
+    public static Task<Schedule?> TryLockAsync(IUnitOfWork work, Guid id, CancellationToken cancellationToken) =>
+        FindAsync(work, $"id = {id} {Sql.ForUpdateSkipLocked}", cancellationToken);
 
     /// <summary>Inserts the row as deleted, unless it exists, so that concurrent first puts have a row to lock.</summary>
-    public async Task ReserveAsync(IUnitOfWork work, Schedule schedule, CancellationToken cancellationToken) =>
+    public static async Task ReserveAsync(IUnitOfWork work, Schedule schedule, CancellationToken cancellationToken) =>
         await work.QueryAsync(
-            new Statement(
-                $"""
-                INSERT INTO {table} (id, tenant, name, cron, zone, overlap, catch_up_ms, plan_name, plan, deleted_at)
-                VALUES (@id, @tenant, @name, '', '', 'skip', 0, '', '', {sql.Now}) ON CONFLICT DO NOTHING RETURNING name
-                """,
-                [Id(schedule.Id), .. Key(schedule.Tenant, schedule.Name)]
-            ),
-            row => row.GetString(0),
+            $"""
+            INSERT INTO coordination.schedule (id, tenant, name, cron, zone, overlap, catch_up_ms, plan_name, plan, deleted_at)
+            VALUES ({schedule.Id}, {schedule.Tenant}, {schedule.Name}, '', '', 'skip', 0, '', '', {Sql.Now}) ON CONFLICT DO NOTHING RETURNING 1
+            """,
+            _ => true,
             cancellationToken
         );
 
-    public async Task<long> CountAsync(IUnitOfWork work, CancellationToken cancellationToken) =>
+    public static async Task<long> CountAsync(IUnitOfWork work, CancellationToken cancellationToken) =>
         (
             await work.QueryAsync(
-                new Statement($"SELECT count(*) FROM {table} WHERE deleted_at IS NULL"),
-                row => row.GetInt64(0),
+                $"SELECT count(*) AS total FROM coordination.schedule WHERE deleted_at IS NULL",
+                row => row.Long("total"),
                 cancellationToken
             )
         )[0];
 
     /// <summary>Returns the unfinished run that holds the schedule's business scope, if any.</summary>
-    public async Task<Guid?> RunningAsync(IUnitOfWork work, Schedule schedule, CancellationToken cancellationToken)
+    public static async Task<Guid?> RunningAsync(IUnitOfWork work, Schedule schedule, CancellationToken cancellationToken)
     {
-        var query = new Statement(
-            $"SELECT run_id FROM {sql.Table("run_scope")} WHERE tenant = @tenant AND requester = @requester AND scope = @scope",
-            ("tenant", schedule.Tenant, ColumnKind.Text),
-            ("requester", ScheduleRuns.Requester(schedule.Name), ColumnKind.Text),
-            ("scope", ScheduleRuns.Scope(schedule.Id), ColumnKind.Text)
-        );
-        return await work.QueryAsync(query, row => sql.ReadGuid(row, 0), cancellationToken) is [var run] ? run : null;
+        var (requester, scope) = (ScheduleRuns.Requester(schedule.Name), ScheduleRuns.Scope(schedule.Id));
+        Sql query =
+            $"SELECT run_id FROM coordination.run_scope WHERE tenant = {schedule.Tenant} AND requester = {requester} AND scope = {scope}";
+        return await work.QueryAsync(query, row => row.Id("run_id"), cancellationToken) is [var run] ? run : null;
     }
 
     /// <summary>Returns the schedules with the earliest next occurrences.</summary>
@@ -77,76 +60,60 @@ internal sealed class ScheduleTable(SqlDialect sql)
         CancellationToken cancellationToken
     ) =>
         units.QueryAsync(
-            new Statement(
-                $"SELECT id, tenant, name, next_at FROM {table} WHERE next_at IS NOT NULL AND NOT ({sql.AnyOf("id", "@except")}) ORDER BY next_at LIMIT {limit}",
-                ("except", except, ColumnKind.Uuid)
+            sql.Statement(
+                $"""
+                SELECT id, tenant, name, next_at FROM coordination.schedule
+                WHERE next_at IS NOT NULL AND NOT (id {except:in}) ORDER BY next_at LIMIT {limit:literal}
+                """
             ),
-            row => (sql.ReadGuid(row, 0), row.GetString(1), row.GetString(2), sql.ReadTime(row, 3)),
+            sql.ByName(row => (row.Id("id"), row.Text("tenant"), row.Text("name"), row.Time("next_at"))),
             cancellationToken
         );
 
-    public Statement Define(Schedule schedule) =>
-        new(
-            $"""
-            UPDATE {table} SET cron = @cron, zone = @zone, overlap = @overlap, catch_up_ms = @catch_up, deadline_ms = @deadline, priority = @priority,
-              fairness_key = @fairness_key, plan_name = @plan_name, plan = @plan, deleted_at = NULL WHERE id = @id
-            """,
-            Id(schedule.Id),
-            ("cron", schedule.Options.Cron, ColumnKind.Text),
-            ("zone", schedule.Options.Zone, ColumnKind.Text),
-            ("overlap", EnumNames.Of(schedule.Options.Overlap), ColumnKind.Text),
-            ("catch_up", (long)schedule.Options.CatchUp.TotalMilliseconds, ColumnKind.Int64),
-            ("deadline", (long?)schedule.Options.Deadline?.TotalMilliseconds, ColumnKind.Int64),
-            ("priority", schedule.Options.Priority is { } priority ? EnumNames.Of(priority) : null, ColumnKind.Text),
-            ("fairness_key", schedule.Options.FairnessKey, ColumnKind.Text),
-            ("plan_name", schedule.PlanName, ColumnKind.Text),
-            ("plan", schedule.Plan, ColumnKind.Text)
-        );
+    public static Sql Define(Schedule schedule)
+    {
+        var options = schedule.Options;
+        var (catchUp, deadline) = ((long)options.CatchUp.TotalMilliseconds, (long?)options.Deadline?.TotalMilliseconds);
+        var priority = options.Priority is { } set ? EnumNames.Of(set) : null;
+        return $"""
+            UPDATE coordination.schedule SET cron = {options.Cron}, zone = {options.Zone}, overlap = {EnumNames.Of(options.Overlap)},
+              catch_up_ms = {catchUp}, deadline_ms = {deadline}, priority = {priority}, fairness_key = {options.FairnessKey},
+              plan_name = {schedule.PlanName}, plan = {schedule.Plan}, deleted_at = NULL
+            WHERE id = {schedule.Id}
+            """;
+    }
 
-    public Statement Move(Guid id, ScheduleState state) =>
-        new(
-            $"UPDATE {table} SET next_at = @next, handled_at = @handled, paused = @paused, skipped = @skipped, missed = @missed, error = NULL WHERE id = @id",
-            Id(id),
-            ("next", state.NextAt, ColumnKind.Time),
-            ("handled", state.HandledAt, ColumnKind.Time),
-            ("paused", state.IsPaused, ColumnKind.Bool),
-            ("skipped", state.Skipped, ColumnKind.Int64),
-            ("missed", state.Missed, ColumnKind.Int64)
-        );
+    public static Sql Move(Guid id, ScheduleState state) =>
+        $"""
+            UPDATE coordination.schedule SET next_at = {state.NextAt}, handled_at = {state.HandledAt}, paused = {state.IsPaused},
+              skipped = {state.Skipped}, missed = {state.Missed}, error = NULL
+            WHERE id = {id}
+            """;
 
-    public Statement Submitted(Guid id, Guid runId, DateTimeOffset occurrence) =>
-        new(
-            $"UPDATE {table} SET last_run_id = @run, last_run_at = @at, last_submitted_at = {sql.Now} WHERE id = @id",
-            Id(id),
-            ("run", runId, ColumnKind.Uuid),
-            ("at", occurrence.ToUniversalTime(), ColumnKind.Time)
-        );
+    public static Sql Submitted(Guid id, Guid runId, DateTimeOffset occurrence) =>
+        $"UPDATE coordination.schedule SET last_run_id = {runId}, last_run_at = {occurrence}, last_submitted_at = {Sql.Now} WHERE id = {id}";
 
     /// <summary>Counts an occurrence whose submission joined an earlier run, because that run was still in transit when the occurrence was handled.</summary>
-    public Statement Joined(Guid id) => new($"UPDATE {table} SET skipped = skipped + 1 WHERE id = @id AND deleted_at IS NULL", Id(id));
+    public Statement Joined(Guid id) =>
+        sql.Statement($"UPDATE coordination.schedule SET skipped = skipped + 1 WHERE id = {id} AND deleted_at IS NULL");
 
     /// <summary>Records why an occurrence could not be handled, unless another host has handled it meanwhile.</summary>
-    public Statement Failed(Guid id, DateTimeOffset occurrence, string error) =>
-        new(
-            $"UPDATE {table} SET error = @error WHERE id = @id AND next_at = @at AND (error IS NULL OR error <> @error)",
-            Id(id),
-            ("at", occurrence, ColumnKind.Time),
-            ("error", Text.Bounded(error, 500), ColumnKind.Text)
+    public Statement Failed(Guid id, DateTimeOffset occurrence, string error)
+    {
+        var text = Text.Bounded(error, 500);
+        return sql.Statement(
+            $"UPDATE coordination.schedule SET error = {text} WHERE id = {id} AND next_at = {occurrence} AND (error IS NULL OR error <> {text})"
         );
+    }
 
-    public Statement Delete(Guid id) =>
-        new(
-            $"UPDATE {table} SET deleted_at = {sql.Now}, plan = '', last_run_id = NULL, last_run_at = NULL, last_submitted_at = NULL WHERE id = @id",
-            Id(id)
-        );
+    public static Sql Delete(Guid id) =>
+        $"""
+            UPDATE coordination.schedule SET deleted_at = {Sql.Now}, plan = '', last_run_id = NULL, last_run_at = NULL, last_submitted_at = NULL
+            WHERE id = {id}
+            """;
 
     /// <summary>Removes rows that were deleted so long ago that none of their runs can be unfinished by the default limits.</summary>
-    public Statement Purge() =>
-        new(
-            sql.DeleteSome(table, $"deleted_at < (SELECT {sql.NowPlus("@keep")})"),
-            ("keep", -(long)TimeSpan.FromDays(31).TotalMilliseconds, ColumnKind.Int64),
-            ("limit", 100, ColumnKind.Int32)
-        );
+    public Statement Purge() => sql.DeleteSome("schedule", $"deleted_at < (SELECT {TimeSpan.FromDays(-31):fromNow})", limit: 100);
 
     /// <summary>A query for <see cref="ReadInfo"/> with the columns <c>tenant</c> and <c>name</c>, to which the caller appends its WHERE clause.</summary>
     public string Infos(bool withPlan) =>
@@ -161,7 +128,7 @@ internal sealed class ScheduleTable(SqlDialect sql)
                 ELSE s.last_submitted_at > (SELECT {sql.NowPlus($"-{InTransitMs}")})
                   OR s.last_run_id IN (SELECT o.group_id FROM {sql.Table("outbox")} o WHERE o.token IS NULL
                   AND o.group_id IS NOT NULL) END AS is_pending
-              FROM {table} s
+              FROM {sql.Table("schedule")} s
               LEFT JOIN {sql.Table("run")} r ON r.run_id = COALESCE((SELECT j.joined_run_id FROM {sql.Table("run_join")} j
                 WHERE j.run_id = s.last_run_id), s.last_run_id)
               LEFT JOIN {sql.Table("dead_letter")} d ON d.id = (
@@ -169,8 +136,9 @@ internal sealed class ScheduleTable(SqlDialect sql)
               WHERE s.deleted_at IS NULL) AS schedules
             """;
 
-    public ScheduleInfo ReadInfo(DbDataReader row)
+    public ScheduleInfo ReadInfo(DbDataReader reader)
     {
+        var row = new Row(sql, reader);
         var schedule = Read(row);
         var next = schedule.State.NextAt;
         return new ScheduleInfo
@@ -185,65 +153,66 @@ internal sealed class ScheduleTable(SqlDialect sql)
                 next is null ? []
                 : CronTimes.TryParse(schedule.Options) is { } times ? [.. times.From(next).Take(5).Select(times.InZone)]
                 : [next.Value],
-            LastRun = row.IsDBNull(19) ? null : ReadRun(row),
+            LastRun = row.IsNull("run_id") ? null : ReadRun(row),
             Skipped = schedule.State.Skipped,
             Missed = schedule.State.Missed,
-            Error = Optional(row, 18),
+            Error = row.TextOrNull("error"),
         };
     }
 
-    public static StatementParameter[] Key(string tenant, string name) =>
-        [("tenant", tenant, ColumnKind.Text), ("name", name, ColumnKind.Text)];
-
-    private ScheduledRun ReadRun(DbDataReader row)
+    private static async Task<Schedule?> FindAsync(IUnitOfWork work, Sql condition, CancellationToken cancellationToken)
     {
-        var problem = Optional(row, 23) is { } json ? JsonSerializer.Deserialize<List<Problem>>(json, JsonSerializerOptions.Web)![0] : null;
+        Sql query = $"SELECT {Sql.Raw(Columns)}, plan FROM coordination.schedule WHERE {condition}";
+        return await work.QueryAsync(query, Read, cancellationToken) is [var schedule] ? schedule : null;
+    }
+
+    private static ScheduledRun ReadRun(Row row)
+    {
+        var problem = row.TextOrNull("problems") is { } json
+            ? JsonSerializer.Deserialize<List<Problem>>(json, JsonSerializerOptions.Web)![0]
+            : null;
         var (status, reason, detail) =
-            Optional(row, 21) is { } ofRun ? (ofRun, Optional(row, 22), null)
+            row.TextOrNull("status") is { } ofRun ? (ofRun, row.TextOrNull("reason"), null)
             : problem is not null ? ("rejected", problem.Code, problem.Message)
-            : Optional(row, 24) is { } ofLetter ? ("dead-letter", ofLetter, Optional(row, 25))
-            : (row.GetBoolean(26) ? "pending" : "unknown", (string?)null, (string?)null);
+            : row.TextOrNull("letter_reason") is { } ofLetter ? ("dead-letter", ofLetter, row.TextOrNull("letter_detail"))
+            : (row.Bool("is_pending") ? "pending" : "unknown", (string?)null, (string?)null);
         return new ScheduledRun
         {
-            RunId = sql.ReadGuid(row, 19),
-            ScheduledAt = sql.ReadTime(row, 20),
+            RunId = row.Id("run_id"),
+            ScheduledAt = row.Time("last_run_at"),
             Status = status,
             Reason = reason,
             Detail = detail,
         };
     }
 
-    private Schedule Read(DbDataReader row) =>
+    private static Schedule Read(Row row) =>
         new(
-            sql.ReadGuid(row, 0),
-            row.GetString(2),
+            row.Id("id"),
+            row.Text("name"),
             new ScheduleOptions
             {
-                Tenant = row.GetString(1),
-                Cron = row.GetString(3),
-                Zone = row.GetString(4),
-                Overlap = Enum.Parse<ScheduleOverlap>(row.GetString(5), ignoreCase: true),
-                CatchUp = TimeSpan.FromMilliseconds(row.GetInt64(6)),
-                Deadline = row.IsDBNull(7) ? null : TimeSpan.FromMilliseconds(row.GetInt64(7)),
-                Priority = Optional(row, 8) is { } priority ? Enum.Parse<RunPriority>(priority, ignoreCase: true) : null,
-                FairnessKey = Optional(row, 9),
+                Tenant = row.Text("tenant"),
+                Cron = row.Text("cron"),
+                Zone = row.Text("zone"),
+                Overlap = Enum.Parse<ScheduleOverlap>(row.Text("overlap"), ignoreCase: true),
+                CatchUp = TimeSpan.FromMilliseconds(row.Long("catch_up_ms")),
+                Deadline = row.LongOrNull("deadline_ms") is { } deadline ? TimeSpan.FromMilliseconds(deadline) : null,
+                Priority = row.TextOrNull("priority") is { } priority ? Enum.Parse<RunPriority>(priority, ignoreCase: true) : null,
+                FairnessKey = row.TextOrNull("fairness_key"),
             },
-            row.GetString(10),
-            row.GetString(17)
+            row.Text("plan_name"),
+            row.Text("plan")
         )
         {
             State = new ScheduleState
             {
-                NextAt = row.IsDBNull(11) ? null : sql.ReadTime(row, 11),
-                HandledAt = row.IsDBNull(12) ? null : sql.ReadTime(row, 12),
-                IsPaused = row.GetBoolean(13),
-                Skipped = row.GetInt64(14),
-                Missed = row.GetInt64(15),
+                NextAt = row.TimeOrNull("next_at"),
+                HandledAt = row.TimeOrNull("handled_at"),
+                IsPaused = row.Bool("paused"),
+                Skipped = row.Long("skipped"),
+                Missed = row.Long("missed"),
             },
-            IsDeleted = !row.IsDBNull(16),
+            IsDeleted = !row.IsNull("deleted_at"),
         };
-
-    private static StatementParameter Id(Guid id) => ("id", id, ColumnKind.Uuid);
-
-    private static string? Optional(DbDataReader row, int column) => row.IsDBNull(column) ? null : row.GetString(column);
 }

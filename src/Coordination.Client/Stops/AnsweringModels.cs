@@ -33,19 +33,16 @@ internal sealed partial class AnsweringModels(IUnitOfWorkFactory units, TimeProv
 
     private async Task<IEnumerable<string>> RequestedAsync(string name, CancellationToken cancellationToken)
     {
-        var journal = units.Dialect.Table("effect_journal");
+        var none = "{}"u8.ToArray();
         var requests = await units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT DISTINCT COALESCE(substr(i.args, 1, {ModelAddress.MaxBytes}), @none)
-                FROM (SELECT run_id, effect_key FROM (SELECT run_id, effect_key, model FROM {journal} ORDER BY run_id DESC, seq DESC
-                  LIMIT {KnownNames.RecentRows}) AS j WHERE model = @name LIMIT {MaxAnswers}) AS o
-                JOIN {journal} AS i ON i.run_id = o.run_id AND i.effect_key = o.effect_key AND i.kind = '{JournalKind.Intent}'
-                """,
-                ("name", name, ColumnKind.Text),
-                ("none", "{}"u8.ToArray(), ColumnKind.Bytes)
-            ),
-            row => ModelAddress.In(row.GetFieldValue<byte[]>(0))?.Names.FirstOrDefault(),
+            $"""
+            SELECT DISTINCT COALESCE(substr(i.args, 1, {ModelAddress.MaxBytes:literal}), {none}) AS address
+            FROM (SELECT run_id, effect_key FROM (SELECT run_id, effect_key, model FROM coordination.effect_journal ORDER BY run_id DESC, seq DESC
+              LIMIT {KnownNames.RecentRows:literal}) AS j WHERE model = {name} LIMIT {MaxAnswers:literal}) AS o
+            JOIN coordination.effect_journal AS i ON i.run_id = o.run_id AND i.effect_key = o.effect_key
+              AND i.kind = '{Sql.Raw(JournalKind.Intent)}'
+            """,
+            row => ModelAddress.In(row.Bytes("address"))?.Names.FirstOrDefault(),
             cancellationToken
         );
         // A client that names neither model nor provider cannot be told from any other.

@@ -14,8 +14,6 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
     /// <summary>How many of the newest rows are searched for a name.</summary>
     public const int RecentRows = 20_000;
 
-    private readonly SqlDialect sql = units.Dialect;
-
     /// <summary>Returns the warning, or null if the name is known, the scope has no name to check, or the query fails.</summary>
     public async Task<string?> DoubtAsync(string scope, CancellationToken cancellationToken)
     {
@@ -49,20 +47,20 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
     }
 
     private Task<IReadOnlyList<string>> AgentTypesAsync(CancellationToken cancellationToken) =>
-        TextsAsync($"SELECT agent_type FROM {sql.Table("agent_type")}", cancellationToken);
+        TextsAsync($"SELECT agent_type AS value FROM coordination.agent_type", cancellationToken);
 
     private Task<IReadOnlyList<string>> OwnersAsync(CancellationToken cancellationToken) =>
-        TextsAsync($"SELECT DISTINCT owner FROM {sql.Table("agent_type")} WHERE owner IS NOT NULL", cancellationToken);
+        TextsAsync($"SELECT DISTINCT owner AS value FROM coordination.agent_type WHERE owner IS NOT NULL", cancellationToken);
 
     private async Task<IReadOnlyList<string>> ToolsAsync(CancellationToken cancellationToken)
     {
-        var announced = await TextsAsync($"SELECT tools FROM {sql.Table("agent_type")} WHERE tools IS NOT NULL", cancellationToken);
+        var announced = await TextsAsync($"SELECT tools AS value FROM coordination.agent_type WHERE tools IS NOT NULL", cancellationToken);
         var pinned = await TextsAsync(
-            $"SELECT mcp_servers FROM {sql.Table("agent_type")} WHERE mcp_servers IS NOT NULL",
+            $"SELECT mcp_servers AS value FROM coordination.agent_type WHERE mcp_servers IS NOT NULL",
             cancellationToken
         );
         var called = await TextsAsync(
-            $"SELECT DISTINCT tool FROM (SELECT tool FROM {sql.Table("effect")} ORDER BY created_at DESC LIMIT {RecentRows}) AS e",
+            $"SELECT DISTINCT tool AS value FROM (SELECT tool FROM coordination.effect ORDER BY created_at DESC LIMIT {RecentRows:literal}) AS e",
             cancellationToken
         );
         return
@@ -77,7 +75,7 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
                         .SelectMany(server => server.Tools.Keys.Select(tool => McpToolName.Of(server.Name, tool)))
                 )
                 .Concat(called)
-                .Concat(await InJournalAsync("tool", $"kind = '{JournalKind.Outcome}'", cancellationToken))
+                .Concat(await InJournalAsync($"tool", $"kind = '{Sql.Raw(JournalKind.Outcome)}'", cancellationToken))
                 .SelectMany(StopScopes.NamesOfTool)
                 .Append(StopScopes.Models)
                 .Distinct(StringComparer.Ordinal),
@@ -87,25 +85,23 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
     private async Task<IReadOnlyList<string>> ModelsAsync(CancellationToken cancellationToken)
     {
         var asked = await units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT DISTINCT substr(args, 1, {ModelAddress.MaxBytes})
-                  FROM (SELECT kind, tool, args FROM {sql.Table("effect_journal")} ORDER BY run_id DESC, seq DESC
-                  LIMIT {RecentRows}) AS j WHERE kind = '{JournalKind.Intent}' AND tool LIKE '{StopScopes.Models}@%' AND args IS NOT NULL
-                """
-            ),
-            row => row.GetFieldValue<byte[]>(0),
+            $"""
+            SELECT DISTINCT substr(args, 1, {ModelAddress.MaxBytes:literal}) AS address
+            FROM (SELECT kind, tool, args FROM coordination.effect_journal ORDER BY run_id DESC, seq DESC LIMIT {RecentRows:literal}) AS j
+            WHERE kind = '{Sql.Raw(JournalKind.Intent)}' AND tool LIKE '{Sql.Raw(StopScopes.Models)}@%' AND args IS NOT NULL
+            """,
+            row => row.Bytes("address"),
             cancellationToken
         );
-        var answered = await InJournalAsync("model", "model IS NOT NULL", cancellationToken);
+        var answered = await InJournalAsync($"model", $"model IS NOT NULL", cancellationToken);
         return [.. asked.SelectMany(args => ModelAddress.In(args)?.Names ?? []).Concat(answered).Distinct(StringComparer.Ordinal)];
     }
 
-    private Task<IReadOnlyList<string>> InJournalAsync(string column, string condition, CancellationToken cancellationToken) =>
+    private Task<IReadOnlyList<string>> InJournalAsync(Sql column, Sql condition, CancellationToken cancellationToken) =>
         TextsAsync(
             $"""
-            SELECT DISTINCT {column} FROM (SELECT kind, tool, model FROM {sql.Table("effect_journal")} ORDER BY run_id DESC, seq DESC
-              LIMIT {RecentRows}) AS j WHERE {condition}
+            SELECT DISTINCT {column} AS value FROM (SELECT kind, tool, model FROM coordination.effect_journal ORDER BY run_id DESC, seq DESC
+              LIMIT {RecentRows:literal}) AS j WHERE {condition}
             """,
             cancellationToken
         );
@@ -113,12 +109,12 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
     private async Task<IReadOnlyList<string>> TenantsAsync(CancellationToken cancellationToken) =>
         [
             .. await TextsAsync(
-                $"SELECT DISTINCT tenant FROM (SELECT tenant FROM {sql.Table("run")} ORDER BY accepted_at DESC LIMIT {RecentRows}) AS r",
+                $"SELECT DISTINCT tenant AS value FROM (SELECT tenant FROM coordination.run ORDER BY accepted_at DESC LIMIT {RecentRows:literal}) AS r",
                 cancellationToken
             ),
             Envelope.DefaultTenant,
         ];
 
-    private Task<IReadOnlyList<string>> TextsAsync(string text, CancellationToken cancellationToken) =>
-        units.QueryAsync(new Statement(text), row => row.GetString(0), cancellationToken);
+    private Task<IReadOnlyList<string>> TextsAsync(Sql query, CancellationToken cancellationToken) =>
+        units.QueryAsync(query, row => row.Text("value"), cancellationToken);
 }

@@ -63,10 +63,6 @@ internal static class StopScopes
 
     public static bool IsOwner(string scope) => scope.StartsWith(OwnerPrefix, StringComparison.Ordinal);
 
-    /// <summary>Whether the scope covers individual calls. The affected runs are known only once one of their calls is paused.</summary>
-    public static bool IsOfCalls(string scope) =>
-        scope.StartsWith(ToolPrefix, StringComparison.Ordinal) || scope.StartsWith(ModelPrefix, StringComparison.Ordinal);
-
     /// <summary>Removes control characters, so that an untrusted name cannot be read as several scopes.</summary>
     private static string InOneLine(string name) => name.Any(char.IsControl) ? string.Concat(name.Where(c => !char.IsControl(c))) : name;
 }

@@ -7,8 +7,6 @@ namespace Coordination.Client;
 internal sealed class StopStore(IUnitOfWorkFactory units)
 {
     private const int Most = 1_000;
-    private readonly SqlDialect sql = units.Dialect;
-    private readonly string table = units.Dialect.Table("fleet_stop");
 
     /// <summary>Returns an SQL condition that is true if no stop in force covers the scopes in the given parameter.</summary>
     public static string None(SqlDialect sql, string scopes) =>
@@ -18,43 +16,42 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
     public async Task<(DateTimeOffset Now, IReadOnlyList<FleetStop> Stops)> ReadAsync(CancellationToken cancellationToken)
     {
         var rows = await units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT clock.now, h.id, h.covers, h.set_by, h.note, h.set_at, h.ends_at, h.ended_at, h.ended_by, h.run_id
-                FROM (SELECT {sql.Now} AS now) AS clock LEFT JOIN {table} AS h ON TRUE ORDER BY h.set_at DESC LIMIT {Most}
-                """
-            ),
-            row => (Now: sql.ReadTime(row, 0), Stop: row.IsDBNull(1) ? null : Read(row)),
+            $"""
+            SELECT clock.now, h.id, h.covers, h.set_by, h.note, h.set_at, h.ends_at, h.ended_at, h.ended_by, h.run_id
+            FROM (SELECT {Sql.Now} AS now) AS clock LEFT JOIN coordination.fleet_stop AS h ON TRUE ORDER BY h.set_at DESC LIMIT {Most:literal}
+            """,
+            row => (Now: row.Time("now"), Stop: row.IsNull("id") ? null : Read(row)),
             cancellationToken
         );
         return (rows[0].Now, [.. rows.Select(row => row.Stop).OfType<FleetStop>()]);
     }
 
-    /// <summary>Reads the stops, or returns none if the table is missing: a host that only orchestrates runs need not have the workers' tables.</summary>
+    /// <summary>Reads the stops, or returns none if the table is missing.</summary>
     public async Task<(DateTimeOffset Now, IReadOnlyList<FleetStop> Stops)> ReadIfThereAsync(CancellationToken cancellationToken)
     {
         try
         {
             return await ReadAsync(cancellationToken);
         }
-        catch (DbException error) when (sql.IsMissingTable(error))
+        catch (DbException error) when (units.Dialect.IsMissingTable(error))
         {
+            // A program with only the store and the clients checks the deadlines of its messages without this table.
             return (DateTimeOffset.UnixEpoch, []);
         }
     }
 
-    private FleetStop Read(DbDataReader row) =>
+    private static FleetStop Read(Row row) =>
         new()
         {
-            Id = sql.ReadGuid(row, 1),
-            Covers = row.GetString(2).Trim('\n'),
-            SetBy = row.GetString(3),
-            Note = row.IsDBNull(4) ? null : row.GetString(4),
-            SetAt = sql.ReadTime(row, 5),
-            EndsAt = row.IsDBNull(6) ? null : sql.ReadTime(row, 6),
-            EndedAt = row.IsDBNull(7) ? null : sql.ReadTime(row, 7),
-            EndedBy = row.IsDBNull(8) ? null : row.GetString(8),
-            RunId = row.IsDBNull(9) ? null : sql.ReadGuid(row, 9),
+            Id = row.Id("id"),
+            Covers = row.Text("covers").Trim('\n'),
+            SetBy = row.Text("set_by"),
+            Note = row.TextOrNull("note"),
+            SetAt = row.Time("set_at"),
+            EndsAt = row.TimeOrNull("ends_at"),
+            EndedAt = row.TimeOrNull("ended_at"),
+            EndedBy = row.TextOrNull("ended_by"),
+            RunId = row.IdOrNull("run_id"),
         };
 
     /// <summary>Inserts a stop. Returns false if the id already exists.</summary>
@@ -66,65 +63,42 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
         string? note,
         TimeSpan? length,
         CancellationToken cancellationToken
-    ) =>
-        await units.ExecuteAsync(
-            new Statement(
-                $"""
-                INSERT INTO {table} (id, covers, run_id, set_by, note, set_at, ends_at)
-                VALUES (@id, @covers, @run, @by, @note, {sql.Now}, {(length is null ? "NULL" : sql.NowPlus("@length"))})
-                ON CONFLICT (id) DO NOTHING
-                """,
-                [
-                    ("id", id, ColumnKind.Uuid),
-                    ("covers", StopScopes.Line(scope), ColumnKind.Text),
-                    ("run", runId, ColumnKind.Uuid),
-                    ("by", by, ColumnKind.Text),
-                    ("note", note, ColumnKind.Text),
-                    .. length is { } time
-                        ? [("length", (long)time.TotalMilliseconds, ColumnKind.Int64)]
-                        : Array.Empty<StatementParameter>(),
-                ]
-            ),
-            cancellationToken
-        ) > 0;
+    )
+    {
+        var endsAt = length is { } time ? (Sql)$"{time:fromNow}" : (Sql)$"NULL";
+        Sql insert = $"""
+            INSERT INTO coordination.fleet_stop (id, covers, run_id, set_by, note, set_at, ends_at)
+            VALUES ({id}, {StopScopes.Line(scope)}, {runId}, {by}, {note}, {Sql.Now}, {endsAt}) ON CONFLICT (id) DO NOTHING
+            """;
+        return await units.ExecuteAsync(insert, cancellationToken) > 0;
+    }
 
     /// <summary>Ends a stop. Returns false if it has already ended or does not exist.</summary>
     public async Task<bool> EndAsync(Guid id, string by, CancellationToken cancellationToken) =>
         await units.ExecuteAsync(
-            new Statement(
-                $"UPDATE {table} SET ended_at = {sql.Now}, ended_by = @by WHERE id = @id AND ended_at IS NULL AND (ends_at IS NULL OR ends_at > {sql.Now})",
-                ("id", id, ColumnKind.Uuid),
-                ("by", by, ColumnKind.Text)
-            ),
+            $"""
+            UPDATE coordination.fleet_stop SET ended_at = {Sql.Now}, ended_by = {by}
+            WHERE id = {id} AND ended_at IS NULL AND (ends_at IS NULL OR ends_at > {Sql.Now})
+            """,
             cancellationToken
         ) > 0;
 
     /// <summary>Returns the registered owner of each agent type.</summary>
     public async Task<IReadOnlyDictionary<string, string>> OwnersAsync(CancellationToken cancellationToken)
     {
-        try
-        {
-            var rows = await units.QueryAsync(
-                new Statement($"SELECT agent_type, owner FROM {sql.Table("agent_type")} WHERE owner IS NOT NULL"),
-                row => (Type: row.GetString(0), Owner: row.GetString(1)),
-                cancellationToken
-            );
-            return rows.ToDictionary(row => row.Type, row => row.Owner, StringComparer.Ordinal);
-        }
-        catch (DbException error) when (sql.IsMissingTable(error))
-        {
-            return new Dictionary<string, string>(0, StringComparer.Ordinal);
-        }
+        var rows = await units.QueryAsync(
+            $"SELECT agent_type, owner FROM coordination.agent_type WHERE owner IS NOT NULL",
+            row => (Type: row.Text("agent_type"), Owner: row.Text("owner")),
+            cancellationToken
+        );
+        return rows.ToDictionary(row => row.Type, row => row.Owner, StringComparer.Ordinal);
     }
 
     /// <summary>Returns the run with this id, or the run that its submission joined; null if there is none.</summary>
     public async Task<StoppableRun?> RunAsync(Guid runId, CancellationToken cancellationToken) =>
         await units.QueryAsync(
-            new Statement(
-                $"SELECT COALESCE(joined_run_id, run_id), transaction_id, status FROM {sql.Table("coord_v1_runs")} WHERE run_id = @run",
-                ("run", runId, ColumnKind.Uuid)
-            ),
-            row => new StoppableRun(sql.ReadGuid(row, 0), sql.ReadGuid(row, 1), row.GetString(2)),
+            $"SELECT COALESCE(joined_run_id, run_id) AS id, transaction_id, status FROM coordination.coord_v1_runs WHERE run_id = {runId}",
+            row => new StoppableRun(row.Id("id"), row.Id("transaction_id"), row.Text("status")),
             cancellationToken
         )
             is [var run, ..]
@@ -134,23 +108,20 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
     /// <summary>Whether the run, or optionally any run of its tree, is still active: it has not ended, or a step is being compensated.</summary>
     public async Task<bool> GoesOnAsync(Guid runId, bool withTree, CancellationToken cancellationToken)
     {
-        var (child, tree) = (sql.Table("coord_v1_children"), "SELECT @run AS run_id");
+        Sql tree = $"SELECT {runId} AS run_id";
         if (withTree)
         {
-            var root = $"COALESCE((SELECT root_run_id FROM {child} WHERE run_id = @run), @run)";
-            tree = $"SELECT {root} AS run_id UNION SELECT run_id FROM {child} WHERE root_run_id = {root}";
+            Sql root = $"COALESCE((SELECT root_run_id FROM coordination.coord_v1_children WHERE run_id = {runId}), {runId})";
+            tree = $"SELECT {root} AS run_id UNION SELECT run_id FROM coordination.coord_v1_children WHERE root_run_id = {root}";
         }
 
         var rows = await units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT 1 FROM ({tree}) AS t JOIN {sql.Table("coord_v1_runs")} AS r ON r.run_id = t.run_id WHERE r.ended_at IS NULL
-                  OR EXISTS (
-                  SELECT 1 FROM {sql.Table("coord_v1_steps")} AS s WHERE s.run_id = r.run_id
-                    AND s.status IN ('compensating', 'compensation-wait')) LIMIT 1
-                """,
-                ("run", runId, ColumnKind.Uuid)
-            ),
+            $"""
+            SELECT 1 FROM ({tree}) AS t JOIN coordination.coord_v1_runs AS r ON r.run_id = t.run_id
+            WHERE r.ended_at IS NULL OR EXISTS (
+              SELECT 1 FROM coordination.coord_v1_steps AS s WHERE s.run_id = r.run_id AND s.status IN ('compensating', 'compensation-wait'))
+            LIMIT 1
+            """,
             row => 1,
             cancellationToken
         );

@@ -8,19 +8,19 @@ internal sealed partial class LockReporter(IUnitOfWorkFactory units, LockGauges 
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
-    private static readonly Statement Totals = new(
-        """
-        SELECT (SELECT count(*) FROM (SELECT DISTINCT tenant, name FROM coordination.coord_v1_locks WHERE granted_at IS NOT NULL AND closed_until IS NULL) AS held),
-          (SELECT count(DISTINCT ticket) FROM coordination.coord_v1_locks)
-        """
-    );
+    private static readonly Sql Totals = $"""
+        SELECT (SELECT count(*) FROM (SELECT DISTINCT tenant, name FROM coordination.coord_v1_locks WHERE granted_at IS NOT NULL AND closed_until IS NULL) AS names) AS held,
+          (SELECT count(DISTINCT ticket) FROM coordination.coord_v1_locks) AS requests
+        """;
 
     protected override bool StartsAtOnce => true;
 
     protected override async Task PassAsync(CancellationToken cancellationToken)
     {
         if (gauges.IsObserved)
-            gauges.Update((await units.QueryAsync(Totals, row => new LockTotals(row.GetInt64(0), row.GetInt64(1)), cancellationToken))[0]);
+            gauges.Update(
+                (await units.QueryAsync(Totals, row => new LockTotals(row.Long("held"), row.Long("requests")), cancellationToken))[0]
+            );
     }
 
     protected override void OnFailure(Exception error, bool isRepeated) => LogFailed(error);

@@ -33,31 +33,29 @@ internal static class MessageViews
     /// <summary>Lists unread and skipped messages before read ones, and of each the newest. Returns null for a run without messages.</summary>
     public static async Task<MessageList?> OfAsync(IUnitOfWorkFactory units, Guid runId, CancellationToken cancellationToken)
     {
-        var sql = units.Dialect;
         var found = await units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT id, name, sent_at, sent_by, read_by, problem, substr(payload, 1, {PreviewLength + 1}), seq,
-                  count(*) OVER (), count(read_at) OVER (), count(problem) OVER ()
-                FROM {sql.Table("run_message")} WHERE run_id = @run ORDER BY read_at IS NOT NULL AND problem IS NULL, seq DESC
-                  LIMIT {MaxRows}
-                """,
-                ("run", runId, ColumnKind.Uuid)
-            ),
+            $"""
+            SELECT id, name, sent_at, sent_by, read_by, problem, substr(payload, 1, {PreviewLength + 1}) AS preview, seq,
+              count(*) OVER () AS total, count(read_at) OVER () AS were_read, count(problem) OVER () AS skipped
+            FROM coordination.run_message WHERE run_id = {runId} ORDER BY read_at IS NOT NULL AND problem IS NULL, seq DESC
+            LIMIT {MaxRows:literal}
+            """,
             row =>
-            {
-                string? At(int column) => row.IsDBNull(column) ? null : row.GetString(column);
-                var message = new MessageRow(
-                    At(0)!,
-                    At(1)!,
-                    sql.ReadTime(row, 2),
-                    At(3),
-                    At(4),
-                    At(5),
-                    Text.Bounded(At(6)!, PreviewLength)
-                );
-                return (Message: message, Seq: row.GetInt64(7), Total: row.GetInt64(8), Read: row.GetInt64(9), Skipped: row.GetInt64(10));
-            },
+                (
+                    Message: new MessageRow(
+                        row.Text("id"),
+                        row.Text("name"),
+                        row.Time("sent_at"),
+                        row.TextOrNull("sent_by"),
+                        row.TextOrNull("read_by"),
+                        row.TextOrNull("problem"),
+                        Text.Bounded(row.Text("preview"), PreviewLength)
+                    ),
+                    Seq: row.Long("seq"),
+                    Total: row.Long("total"),
+                    Read: row.Long("were_read"),
+                    Skipped: row.Long("skipped")
+                ),
             cancellationToken
         );
         return found is [var first, ..]

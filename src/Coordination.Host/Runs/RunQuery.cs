@@ -51,13 +51,13 @@ internal static class RunQuery
     /// <summary>Waits briefly until the list reflects every history entry from before the query. A monitor may have stopped a moment ago.</summary>
     private static async Task<bool> CatchesUpAsync(IQueries database, DateTimeOffset asked, CancellationToken cancellationToken)
     {
-        var position = Sql.Raw(database.Dialect.IsSqlite ? "h.rowid" : "h.tx");
+        var position = Sql.Of(HistoryFeed.Column);
         var (time, began) = (TimeProvider.System, TimeProvider.System.GetTimestamp());
         var from = (await new ProjectionReads(database).StateAsync(cancellationToken))?.Position ?? 0;
         Sql missing = $"""
             select 1 as found from coordination.run_history h join coordination.run r on r.run_id = h.run_id
             left join coordination.monitor_run m on m.run_id = h.run_id
-            where {position} >= {from} and h.type <> 'joined' and h.at <= {asked} and (m.run_id is null or m.updated_at < h.at) limit 1
+            where h.{position} >= {from} and h.type <> 'joined' and h.at <= {asked} and (m.run_id is null or m.updated_at < h.at) limit 1
             """;
         while (await database.QueryAsync(missing, _ => true, cancellationToken) is [true])
         {

@@ -13,7 +13,6 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
     private const long MaxOutputBytes = 4 * 1024 * 1024;
 
     private readonly TimeSpan keepEnded = (host ?? new RunsOptions()).KeepEnded;
-    private readonly SqlDialect sql = reads.Dialect;
     private readonly RunQueries queries = new(units);
     private readonly AnswerClaims claims = new(units);
     private byte[]? secret;
@@ -22,8 +21,8 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
     public async Task<byte[]> SecretAsync(CancellationToken cancellationToken) =>
         secret ??=
             await reads.FindAsync(
-                new Statement($"SELECT value FROM {sql.Table("monitor_secret")} WHERE name = 'mcp-run-id'"),
-                row => Encoding.UTF8.GetBytes(row.GetString(0)),
+                $"SELECT value FROM coordination.monitor_secret WHERE name = 'mcp-run-id'",
+                row => Encoding.UTF8.GetBytes(row.Text("value")),
                 cancellationToken
             ) ?? throw new InvalidOperationException("The table monitor_secret has lost its row 'mcp-run-id'. Restore it from a backup.");
 

@@ -10,7 +10,7 @@ namespace Coordination.Monitor;
 internal sealed class LiveProbes(Reads reads)
 {
     private const int AtOnce = 1_000;
-    private const string Unsealed = "CASE WHEN status = 'Voting' THEN round ELSE version END";
+    private static readonly Sql Unsealed = $"CASE WHEN status = 'Voting' THEN round ELSE version END";
     private readonly SqlDialect sql = reads.Dialect;
 
     /// <summary>Topics with a probe.</summary>
@@ -32,56 +32,66 @@ internal sealed class LiveProbes(Reads reads)
         "schedules",
     ];
 
-    public Task<string> OfAsync(string topic, CancellationToken cancellationToken) =>
+    public async Task<string> OfAsync(string topic, CancellationToken cancellationToken) =>
+        Probe(topic) is { } probe && await reads.QueryAsync(probe.For(sql), row => Text(row, from: 0), cancellationToken) is [var text]
+            ? text
+            : "";
+
+    private static Sql? Probe(string topic) =>
         topic switch
         {
-            "ballots" => ProbeAsync(
-                // Open ballots are few; a decided one has left them. While they are voted on nothing may tell when a sealed vote comes.
-                $"SELECT (SELECT count(*) FROM {T("ballot")} WHERE status <> 'Decided'), (SELECT sum({Unsealed}) FROM {T("ballot")} WHERE status <> 'Decided'), "
-                    + $"(SELECT max(opened_at) FROM {T("ballot")})",
-                cancellationToken
-            ),
-            "dead-letters" => ProbeAsync(
-                $"SELECT (SELECT max(id) FROM {T("dead_letter")}), (SELECT count(*) FROM {T("dead_letter")} WHERE state = 'open'), "
-                    + $"(SELECT max(settled_at) FROM {T("dead_letter")} WHERE settled_at IS NOT NULL)",
-                cancellationToken
-            ),
-            "effects" => ProbeAsync(
-                $"SELECT count(*), max(changed_at) FROM (SELECT changed_at FROM {T("effect")} WHERE status = 'indoubt' LIMIT 10000) e",
-                cancellationToken
-            ),
-            "timers" or "flow" => ProbeAsync(
-                $"SELECT max(id), (SELECT min(due_at) FROM {T("outbox")}) FROM {T("outbox")}",
-                cancellationToken
-            ),
-            "operations" => ProbeAsync(
-                $"SELECT (SELECT max(created_at) FROM {T("monitor_operation")}), (SELECT sum(done + failed + skipped) FROM {T("monitor_operation")} WHERE ended_at IS NULL), "
-                    + $"(SELECT count(*) FROM {T("monitor_operation")} WHERE ended_at IS NULL)",
-                cancellationToken
-            ),
-            "agents" => ProbeAsync($"SELECT count(*), max(last_seen_at) FROM {T("agent_instance")}", cancellationToken),
-            "figures" => ProbeAsync($"SELECT changed_at FROM {T("monitor_figure_feed")}", cancellationToken),
-            "stops" => ProbeAsync(
-                $"SELECT max(set_at), count(CASE WHEN ended_at IS NULL AND (ends_at IS NULL OR ends_at > {sql.Now}) THEN 1 END) FROM {T("fleet_stop")}",
-                cancellationToken
-            ),
-            "spend" => ProbeAsync(
-                $"SELECT (SELECT max(changed_at) FROM {T("run_cost")}), (SELECT max(changed_at) FROM {T("budget")}), "
-                    + $"(SELECT count(*) FROM {T("budget")} WHERE period IS NOT NULL), (SELECT count(*) FROM {T("budget_wait")}), "
-                    + $"(SELECT max(raised_at) FROM {T("spend_alert")})",
-                cancellationToken
-            ),
+            // Open ballots are few; a decided one has left them. While they are voted on nothing may tell when a sealed vote comes.
+            "ballots" => $"""
+                SELECT (SELECT count(*) FROM coordination.ballot WHERE status <> 'Decided'),
+                  (SELECT sum({Unsealed}) FROM coordination.ballot WHERE status <> 'Decided'), (SELECT max(opened_at) FROM coordination.ballot)
+                """,
+            "dead-letters" => $"""
+                SELECT (SELECT max(id) FROM coordination.dead_letter), (SELECT count(*) FROM coordination.dead_letter WHERE state = 'open'),
+                  (SELECT max(settled_at) FROM coordination.dead_letter WHERE settled_at IS NOT NULL)
+                """,
+            "effects" =>
+                $"SELECT count(*), max(changed_at) FROM (SELECT changed_at FROM coordination.effect WHERE status = 'indoubt' LIMIT 10000) e",
+            "timers" or "flow" => $"SELECT max(id), (SELECT min(due_at) FROM coordination.outbox) FROM coordination.outbox",
+            "operations" => $"""
+                SELECT (SELECT max(created_at) FROM coordination.monitor_operation),
+                  (SELECT sum(done + failed + skipped) FROM coordination.monitor_operation WHERE ended_at IS NULL),
+                  (SELECT count(*) FROM coordination.monitor_operation WHERE ended_at IS NULL)
+                """,
+            "agents" => $"SELECT count(*), max(last_seen_at) FROM coordination.agent_instance",
+            "figures" => $"SELECT changed_at FROM coordination.monitor_figure_feed",
+            "stops" => $"""
+                SELECT max(set_at), count(CASE WHEN ended_at IS NULL AND (ends_at IS NULL OR ends_at > {Sql.Now}) THEN 1 END)
+                FROM coordination.fleet_stop
+                """,
+            "spend" => $"""
+                SELECT (SELECT max(changed_at) FROM coordination.run_cost), (SELECT max(changed_at) FROM coordination.budget),
+                  (SELECT count(*) FROM coordination.budget WHERE period IS NOT NULL), (SELECT count(*) FROM coordination.budget_wait),
+                  (SELECT max(raised_at) FROM coordination.spend_alert)
+                """,
             // Workers write twice a second, and breakers, pauses and rates also expire without a write.
-            "backends" => ProbeAsync($"SELECT {sql.Now}", cancellationToken),
-            "locks" => ProbeAsync(
-                $"SELECT count(*), max(asked_at), max(granted_at), count(granted_at), count(closed_until), count(released_by) FROM {T("lock_request")}",
-                cancellationToken
-            ),
+            "backends" => $"SELECT {Sql.Now}",
+            "locks" => $"""
+                SELECT count(*), max(asked_at), max(granted_at), count(granted_at), count(closed_until), count(released_by)
+                FROM coordination.lock_request
+                """,
             // No index finds the newest first version, and a page of records is cheaper than a probe without one.
-            "records" => ProbeAsync($"SELECT {sql.Now}", cancellationToken),
+            "records" => $"SELECT {Sql.Now}",
             // A row also shows the status of its last run, so a probe would cost as much as the page.
-            "schedules" => ProbeAsync($"SELECT {sql.UnixSeconds} / 2", cancellationToken),
-            _ => Task.FromResult(""),
+            "schedules" => $"SELECT {Sql.Of(dialect => dialect.UnixSeconds)} / 2",
+            _ => (Sql?)null,
+        };
+
+    private static Sql ProbeEach(string kind, Guid[] ids) =>
+        kind switch
+        {
+            "ballot" => $"SELECT ballot_id AS id, status, {Unsealed} FROM coordination.ballot WHERE ballot_id {ids:in}",
+            "operation" => $"SELECT id, status, done, failed, skipped FROM coordination.monitor_operation WHERE id {ids:in}",
+            _ => (Sql)
+                $"""
+                    SELECT run_id AS id, row_version FROM coordination.monitor_run_source WHERE run_id {ids:in}
+                    UNION ALL SELECT j.run_id, row_version FROM coordination.run_join j
+                    JOIN coordination.monitor_run_source r ON r.run_id = j.joined_run_id WHERE j.run_id {ids:in}
+                    """,
         };
 
     /// <summary>One thing of a kind each: <c>run</c>, <c>ballot</c> or <c>operation</c>; one query for a thousand of them, however many listen.</summary>
@@ -92,24 +102,12 @@ internal sealed class LiveProbes(Reads reads)
         CancellationToken cancellationToken
     )
     {
-        var (key, columns, table) = kind switch
-        {
-            "ballot" => ("ballot_id", $"status, {Unsealed}", "ballot"),
-            "operation" => ("id", "status, done, failed, skipped", "monitor_operation"),
-            _ => ("run_id", "row_version", "monitor_run_source"),
-        };
-        var query = $"SELECT {key}, {columns} FROM {T(table)} WHERE {sql.AnyOf(key, "@ids")}";
-        if (kind == "run")
-        {
-            query +=
-                $" UNION ALL SELECT j.run_id, {columns} FROM {T("run_join")} j JOIN {T(table)} r ON r.run_id = j.joined_run_id WHERE {sql.AnyOf("j.run_id", "@ids")}";
-        }
         var found = new Dictionary<Guid, string>();
         foreach (var some in ids.Chunk(AtOnce))
         {
             var rows = await reads.QueryAsync(
-                new Statement(query, ("ids", some, ColumnKind.Uuid)),
-                row => (Id: sql.ReadGuid(row, 0), Text: Text(row, from: 1)),
+                ProbeEach(kind, some).For(sql),
+                row => (Id: new Row(sql, row).Id("id"), Text: Text(row, from: 1)),
                 cancellationToken
             );
             foreach (var row in rows)
@@ -137,7 +135,7 @@ internal sealed class LiveProbes(Reads reads)
     /// <summary>When the oldest entry was written that the list does not show yet; null: it shows all.</summary>
     public async Task<DateTimeOffset?> BehindAsync(CancellationToken cancellationToken)
     {
-        var position = Sql.Of(dialect => dialect.IsSqlite ? "rowid" : "tx");
+        var position = Sql.Of(HistoryFeed.Column);
         var rows = await reads.QueryAsync(
             $"""
             SELECT min(h.at) AS oldest FROM (
@@ -151,12 +149,7 @@ internal sealed class LiveProbes(Reads reads)
         return rows[0];
     }
 
-    private async Task<string> ProbeAsync(string text, CancellationToken cancellationToken, params StatementParameter[] parameters)
-    {
-        var rows = await reads.QueryAsync(new Statement(text, parameters), row => Text(row, from: 0), cancellationToken);
-        return rows is [var row] ? row : "";
-    }
-
+    /// <summary>Joins the values of the columns, whatever their types are.</summary>
     private static string Text(DbDataReader row, int from) =>
         string.Join(
             '|',
@@ -164,6 +157,4 @@ internal sealed class LiveProbes(Reads reads)
                 .Range(from, row.FieldCount - from)
                 .Select(i => row.IsDBNull(i) ? "" : Convert.ToString(row.GetValue(i), CultureInfo.InvariantCulture))
         );
-
-    private string T(string table) => sql.Table(table);
 }

@@ -27,11 +27,9 @@ internal sealed partial class DeadLetters
     /// <summary>Retries as part of a unit of work, whose commit throws <see cref="GuardFailedException"/> if the dead letter is no longer open.</summary>
     public void Retry(IUnitOfWork work, long id, OutgoingMessage message, string by)
     {
-        work.Execute(Settle(id, LetterState.Retried, by, because: null) with { MustAffect = NotOpen });
+        work.Execute(Settle(id, LetterState.Retried, by, because: null).For(sql) with { MustAffect = NotOpen });
         // Reset the redelivery count, or the first redelivery would park the message again.
-        work.Execute(
-            new Statement($"DELETE FROM {redelivery} WHERE message_id = @message_id", ("message_id", message.MessageId, ColumnKind.Uuid))
-        );
+        work.Execute($"DELETE FROM coordination.redelivery WHERE message_id = {message.MessageId}");
         if (!sql.IsEmbedded && message.Headers.GetValueOrDefault(Team.Header) is { } team && Team.IsLogin(team))
         {
             work.Execute(AsRowOf(team, id, message));
@@ -43,24 +41,18 @@ internal sealed partial class DeadLetters
     }
 
     /// <summary>Stores the message as an outbox row of its team, so that a host checks its destination again before it publishes it.</summary>
-    // csharpier-ignore
-    private Statement AsRowOf(string team, long id, OutgoingMessage message) =>
-        new(
-            $"""
-            INSERT INTO {sql.Table("outbox")} (message_id, group_id, message_type, destination, endpoint, content_type, body, mandatory, meta, written_by,
-                due_at, created_at, ordered, attempts)
-            SELECT message_id, group_id, message_type, destination, endpoint, content_type, @body, mandatory, @meta, @team, {sql.Now}, {sql.Now}, FALSE, 0
-            FROM {table} WHERE id = @id
-            """,
-            ("id", id, ColumnKind.Int64),
-            ("body", message.Body, ColumnKind.Bytes),
-            ("meta", MessageMeta.Write(message), ColumnKind.Text),
-            ("team", team, ColumnKind.Text)
-        );
+    private static Sql AsRowOf(string team, long id, OutgoingMessage message) =>
+        $"""
+            INSERT INTO coordination.outbox (message_id, group_id, message_type, destination, endpoint, content_type, body, mandatory, meta,
+                written_by, due_at, created_at, ordered, attempts)
+            SELECT message_id, group_id, message_type, destination, endpoint, content_type, {message.Body}, mandatory,
+                {MessageMeta.Write(message)}, {team}, {Sql.Now}, {Sql.Now}, FALSE, 0
+            FROM coordination.dead_letter WHERE id = {id}
+            """;
 
     /// <summary>Discards as part of a unit of work, whose commit throws <see cref="GuardFailedException"/> if the dead letter is no longer open.</summary>
     public void Discard(IUnitOfWork work, long id, string because, string by) =>
-        work.Execute(Settle(id, LetterState.Discarded, by, because) with { MustAffect = NotOpen });
+        work.Execute(Settle(id, LetterState.Discarded, by, because).For(sql) with { MustAffect = NotOpen });
 
     /// <summary>Validates a new body and returns its problems, if any.</summary>
     public static IReadOnlyList<Problem> Check(DeadLetter letter, byte[] body, ContractLimits? limits = null) =>
@@ -73,8 +65,8 @@ internal sealed partial class DeadLetters
     {
         await CallerContext.Leave();
         var settled = await work.QueryAsync(
-            Settle(id, LetterState.Superseded, by, because: null, "RETURNING id"),
-            reader => reader.GetInt64(0),
+            $"{Settle(id, LetterState.Superseded, by, because: null)} RETURNING id",
+            _ => true,
             cancellationToken
         );
         if (settled.Count == 0)
@@ -82,14 +74,8 @@ internal sealed partial class DeadLetters
             return null;
         }
 
-        var edited = (await work.QueryAsync(Copy(id, body), reader => reader.GetInt64(0), cancellationToken))[0];
-        work.Execute(
-            new Statement(
-                $"UPDATE {table} SET replaced_by = @edited WHERE id = @id",
-                ("id", id, ColumnKind.Int64),
-                ("edited", edited, ColumnKind.Int64)
-            )
-        );
+        var edited = (await work.QueryAsync(Copy(id, body), row => row.Long("id"), cancellationToken))[0];
+        work.Execute($"UPDATE coordination.dead_letter SET replaced_by = {edited} WHERE id = {id}");
         return edited;
     }
 
@@ -123,30 +109,22 @@ internal sealed partial class DeadLetters
         return await units.ExecuteAsync(Settle(id, LetterState.Discarded, by, because), cancellationToken) > 0;
     }
 
-    private Statement Settle(long id, string state, string by, string? because, string returning = "") =>
-        new(
-            $"""
-            UPDATE {table} SET state = '{state}', settled_at = {sql.Now}, settled_by = @by, settled_because = @because
-            WHERE id = @id AND state = '{LetterState.Open}' {returning}
-            """,
-            ("id", id, ColumnKind.Int64),
-            ("by", by, ColumnKind.Text),
-            ("because", because, ColumnKind.Text)
-        );
+    private static Sql Settle(long id, string state, string by, string? because) =>
+        $"""
+            UPDATE coordination.dead_letter SET state = {state}, settled_at = {Sql.Now}, settled_by = {by}, settled_because = {because}
+            WHERE id = {id} AND state = {Open}
+            """;
 
-    private Statement Copy(long id, byte[] body)
+    private Sql Copy(long id, byte[] body)
     {
-        var same =
-            "direction, endpoint, reason, detail, attempts, failures, message_id, group_id, message_type, destination, content_type, meta, mandatory, expires_at"
-            + (sql.HasRoles ? ", written_by" : "");
-        return new Statement(
-            $"""
-            INSERT INTO {table} ({same}, parked_at, state, replaces, body)
-            SELECT {same}, {sql.Now}, '{LetterState.Open}', id, @body FROM {table} WHERE id = @id RETURNING id
-            """,
-            ("id", id, ColumnKind.Int64),
-            ("body", body, ColumnKind.Bytes)
-        );
+        Sql same = $"""
+            direction, endpoint, reason, detail, attempts, failures, message_id, group_id, message_type, destination, content_type, meta,
+            mandatory, expires_at{Sql.If(sql.HasRoles, $", written_by")}
+            """;
+        return $"""
+            INSERT INTO coordination.dead_letter ({same}, parked_at, state, replaces, body)
+            SELECT {same}, {Sql.Now}, {Open}, id, {body} FROM coordination.dead_letter WHERE id = {id} RETURNING id
+            """;
     }
 
     private static async Task<bool> IsCommittedAsync(IUnitOfWork work, CancellationToken cancellationToken)

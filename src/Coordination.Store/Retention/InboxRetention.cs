@@ -34,8 +34,8 @@ internal sealed class InboxRetention(
     private async Task<long> TodayAsync(CancellationToken cancellationToken) =>
         (
             await units.QueryAsync(
-                new Statement("SELECT floor(extract(epoch FROM clock_timestamp()) / 86400)::bigint"),
-                reader => reader.GetInt64(0),
+                $"SELECT floor(extract(epoch FROM clock_timestamp()) / 86400)::bigint AS today",
+                row => row.Long("today"),
                 cancellationToken
             )
         )[0];
@@ -43,15 +43,13 @@ internal sealed class InboxRetention(
     /// <summary>Returns the non-empty buckets with their estimated row counts.</summary>
     private Task<IReadOnlyList<(int Bucket, long Rows)>> InUseAsync(IEnumerable<int> buckets, CancellationToken cancellationToken) =>
         units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT b, greatest(c.reltuples, 0)::bigint FROM unnest(@buckets) AS b
-                JOIN pg_class c ON c.oid = to_regclass('{ModuleDbContext.SchemaName}.inbox_day_' || lpad(b::text, 2, '0'))
-                WHERE pg_relation_size(c.oid) > 0
-                """,
-                ("buckets", buckets.ToArray(), ColumnKind.Int32)
-            ),
-            reader => (reader.GetInt32(0), reader.GetInt64(1)),
+            $"""
+            SELECT b::integer AS bucket, greatest(c.reltuples, 0)::bigint AS estimate
+            FROM unnest({buckets.Select(bucket => (long)bucket)}) AS b
+            JOIN pg_class c ON c.oid = to_regclass('coordination.inbox_day_' || lpad(b::text, 2, '0'))
+            WHERE pg_relation_size(c.oid) > 0
+            """,
+            row => (row.Int("bucket"), row.Long("estimate")),
             cancellationToken
         );
 
@@ -59,8 +57,8 @@ internal sealed class InboxRetention(
     private async Task<long> OldAsync(int bucket, CancellationToken cancellationToken) =>
         (
             await units.QueryAsync(
-                new Statement($"SELECT count(*) FROM (SELECT FROM {Table} WHERE {Old(bucket)} LIMIT @limit + 1) old", Keep, Limit),
-                reader => reader.GetInt64(0),
+                $"SELECT count(*) AS expired FROM (SELECT FROM coordination.inbox WHERE {Old(bucket)} LIMIT {options.BatchSize + 1L}) old",
+                row => row.Long("expired"),
                 cancellationToken
             )
         )[0];
@@ -70,14 +68,10 @@ internal sealed class InboxRetention(
     {
         try
         {
+            var keep = (long)options.Inbox.TotalMilliseconds;
             var emptied = await units.QueryAsync(
-                new Statement(
-                    $"SELECT {ModuleDbContext.SchemaName}.empty_inbox_bucket(@bucket, @keep * interval '-1 millisecond', @most)",
-                    ("bucket", bucket, ColumnKind.Int32),
-                    Keep,
-                    ("most", options.BatchSize, ColumnKind.Int32)
-                ),
-                reader => reader.GetBoolean(0),
+                $"SELECT coordination.empty_inbox_bucket({bucket}, {keep} * interval '1 millisecond', {options.BatchSize}) AS is_emptied",
+                row => row.Bool("is_emptied"),
                 cancellationToken
             );
             return emptied[0];
@@ -90,18 +84,14 @@ internal sealed class InboxRetention(
 
     /// <summary>Builds the batch delete. A ctid is unique only within a partition, so the statement names the bucket twice.</summary>
     private Statement Delete(int bucket) =>
-        new(
-            $"DELETE FROM {Table} WHERE bucket = {bucket} AND ctid = ANY(ARRAY(SELECT ctid FROM {Table} WHERE {Old(bucket)} LIMIT @limit FOR UPDATE SKIP LOCKED))",
-            Keep,
-            Limit
+        units.Dialect.Statement(
+            $"""
+            DELETE FROM coordination.inbox WHERE bucket = {bucket:literal}
+              AND ctid = ANY(ARRAY(SELECT ctid FROM coordination.inbox
+                WHERE {Old(bucket)} LIMIT {options.BatchSize} FOR UPDATE SKIP LOCKED))
+            """
         );
 
     // The bucket is a literal, so that the query plan and its locks cover only one partition.
-    private string Old(int bucket) => $"bucket = {bucket} AND received_at < (SELECT {units.Dialect.NowPlus("@keep")})";
-
-    private string Table => units.Dialect.Table("inbox");
-
-    private StatementParameter Keep => ("keep", -(long)options.Inbox.TotalMilliseconds, ColumnKind.Int64);
-
-    private StatementParameter Limit => ("limit", options.BatchSize, ColumnKind.Int64);
+    private Sql Old(int bucket) => $"bucket = {bucket:literal} AND received_at < (SELECT {-options.Inbox:fromNow})";
 }

@@ -51,16 +51,8 @@ internal sealed partial class RetentionSweep(
         }
     }
 
-    private Task<long> RemoveAsync(string name, string column, TimeSpan keep, CancellationToken cancellationToken)
-    {
-        var sql = units.Dialect;
-        var statement = new Statement(
-            sql.DeleteSome(sql.Table(name), $"{column} < (SELECT {sql.NowPlus("@keep")})"),
-            ("keep", -(long)keep.TotalMilliseconds, ColumnKind.Int64),
-            ("limit", options.BatchSize, ColumnKind.Int64)
-        );
-        return RepeatAsync(statement, cancellationToken);
-    }
+    private Task<long> RemoveAsync(string table, string column, TimeSpan keep, CancellationToken cancellationToken) =>
+        RepeatAsync(units.Dialect.DeleteSome(table, $"{Sql.Raw(column)} < (SELECT {-keep:fromNow})", options.BatchSize), cancellationToken);
 
     /// <summary>Runs a statement that touches at most a batch until it finds less; returns the number of rows.</summary>
     private async Task<long> RepeatAsync(Statement statement, CancellationToken cancellationToken)

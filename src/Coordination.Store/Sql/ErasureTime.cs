@@ -8,10 +8,10 @@ internal static class ErasureTime
         sql.IsSqlite ? $"(SELECT erasure.erased_at FROM erasure WHERE erasure.id = {id})" : $"coordination.erasure_time({id})";
 
     public static async Task<DateTimeOffset?> FindAsync(IUnitOfWorkFactory units, Guid id, CancellationToken cancellationToken) =>
-        (await units.QueryAsync(Query(units.Dialect, id), units.Dialect.ByName(Read), cancellationToken))[0];
+        (await units.QueryAsync(Query(id), Read, cancellationToken))[0];
 
     public static async ValueTask<DateTimeOffset?> FindAsync(IUnitOfWork work, Guid id, CancellationToken cancellationToken) =>
-        (await work.QueryAsync(Query(work.Dialect, id), work.Dialect.ByName(Read), cancellationToken))[0];
+        (await work.QueryAsync(Query(id), Read, cancellationToken))[0];
 
     public static string NoOutputs(Guid runId, DateTimeOffset at) =>
         $"Run {runId} was erased at {at:u}, so its outputs and texts are gone.";
@@ -22,7 +22,7 @@ internal static class ErasureTime
     public static string NoUndo(Guid runId, DateTimeOffset at) =>
         $"Run {runId} was erased at {at:u}, so it cannot be compensated. Reverse its effects in the target systems.";
 
-    private static Statement Query(SqlDialect sql, Guid id) => new($"SELECT {Of(sql, "@id")} AS erased_at", ("id", id, ColumnKind.Uuid));
+    private static Sql Query(Guid id) => $"SELECT {Sql.Of(Of, id)} AS erased_at";
 
     private static DateTimeOffset? Read(Row row) => row.TimeOrNull("erased_at");
 }

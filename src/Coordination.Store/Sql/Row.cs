@@ -22,8 +22,6 @@ internal readonly struct Row(SqlDialect dialect, DbDataReader reader)
 
     public double Real(string column) => reader.GetDouble(At(column));
 
-    public double? RealOrNull(string column) => IsNull(column) ? null : Real(column);
-
     public bool Bool(string column) => reader.GetBoolean(At(column));
 
     public bool? BoolOrNull(string column) => IsNull(column) ? null : Bool(column);

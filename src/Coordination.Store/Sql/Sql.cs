@@ -5,13 +5,14 @@ using System.Text.RegularExpressions;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// A statement or a part of one, written as an interpolated string. Every value becomes a typed parameter, and only another <see cref="Sql"/> becomes text.
+/// A statement or a part of one, written as an interpolated string. Every value becomes a typed parameter, and another <see cref="Sql"/> becomes text.
 /// Tables are written as <c>coordination.name</c> for both databases. The same code gives the same text for all values.
 /// <list type="table">
 /// <item><term><c>run_id = {runId}</c></term><description>a parameter of the value's static type</description></item>
 /// <item><term><c>run_id {runIds:in}</c></term><description>a test against an array of any length</description></item>
 /// <item><term><c>{text:json}</c></term><description>a value for a JSON column</description></item>
 /// <item><term><c>{delay:fromNow}</c></term><description>the database's clock plus a duration, which may be negative</description></item>
+/// <item><term><c>LIMIT {count:literal}</c></term><description>a number as text, where the planner must see it</description></item>
 /// </list>
 /// </summary>
 [InterpolatedStringHandler]
@@ -40,6 +41,9 @@ internal sealed partial class Sql
 
     /// <summary>Takes text that depends on the database.</summary>
     public static Sql Of(Func<SqlDialect, string> text) => new(0, 1) { parts = { new Part((dialect, _) => text(dialect)) } };
+
+    /// <summary>Takes text that depends on the database and refers to an id. The function receives the name of the id's parameter.</summary>
+    public static Sql Of(Func<SqlDialect, string, string> text, Guid id) => new(0, 1) { parts = { new Part(text, ColumnKind.Uuid, id) } };
 
     public static Sql Join(string separator, IEnumerable<Sql> items)
     {
@@ -101,6 +105,8 @@ internal sealed partial class Sql
 
     public void AppendFormatted(string? value, string format) =>
         Add(value, ColumnKind.Json, Expect(format, "json", (dialect, name) => dialect.Json(name)));
+
+    public void AppendFormatted(long value, string format) => parts.Add(new Part(Expect(format, "literal", (_, _) => $"{value}")));
 
     public void AppendFormatted(TimeSpan value, string format) =>
         Add((long)value.TotalMilliseconds, ColumnKind.Int64, Expect(format, "fromNow", (dialect, name) => dialect.NowPlus(name)));

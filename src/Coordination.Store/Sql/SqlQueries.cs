@@ -27,6 +27,16 @@ internal static class SqlQueries
     /// <summary>Builds the statement, for a caller that sets its options or passes it on.</summary>
     public static Statement Statement(this SqlDialect dialect, Sql text) => text.For(dialect);
 
+    /// <summary>Builds a statement that deletes at most <paramref name="limit"/> rows, skipping those that another transaction has locked.</summary>
+    public static Statement DeleteSome(this SqlDialect dialect, string table, Sql condition, long limit)
+    {
+        var where = condition.For(dialect);
+        return new Statement(
+            dialect.DeleteSome(dialect.Table(table), where.Text),
+            [.. where.Parameters, ("limit", limit, ColumnKind.Int64)]
+        );
+    }
+
     /// <summary>Adapts a reader of rows to a method that takes a <see cref="Statement"/>.</summary>
     public static Func<DbDataReader, T> ByName<T>(this SqlDialect dialect, Func<Row, T> read) => reader => read(new Row(dialect, reader));
 }

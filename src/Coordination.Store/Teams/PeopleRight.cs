@@ -16,8 +16,7 @@ internal static class PeopleRight
         try
         {
             // Only a team for people may read this view.
-            var probe = new Statement($"SELECT 1 FROM {units.Dialect.Table("own_question")} LIMIT 0");
-            await units.QueryAsync(probe, row => row.GetInt32(0), cancellationToken).ConfigureAwait(false);
+            await units.QueryAsync($"SELECT 1 FROM coordination.own_question LIMIT 0", _ => true, cancellationToken).ConfigureAwait(false);
         }
         catch (DbException error) when (units.Dialect.IsMissingTable(error))
         {

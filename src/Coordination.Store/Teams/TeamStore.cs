@@ -5,13 +5,10 @@ namespace Coordination.Store;
 /// <summary>Reads the <c>team</c> table, the single source of truth for teams.</summary>
 internal sealed class TeamStore(IUnitOfWorkFactory units)
 {
-    private readonly SqlDialect sql = units.Dialect;
-    private readonly string table = units.Dialect.Table("team");
-
     /// <summary>Lists the teams by name. Embedded mode has none.</summary>
     public async Task<IReadOnlyList<Team>> ListAsync(CancellationToken cancellationToken)
     {
-        if (sql.IsSqlite)
+        if (!units.Dialect.HasRoles)
         {
             return [];
         }
@@ -20,28 +17,26 @@ internal sealed class TeamStore(IUnitOfWorkFactory units)
         {
             return await units.QueryAsync(
                 // The table of an older schema has no columns for locks and events.
-                new Statement(
-                    $"""
-                    SELECT name, tenant, agents, voters, for_people, COALESCE(to_jsonb(t) ->> 'locks', ''),
-                      COALESCE(to_jsonb(t) ->> 'publishes', ''), COALESCE(to_jsonb(t) ->> 'subscribes', '')
-                    FROM {table} t ORDER BY name
-                    """
-                ),
+                $"""
+                SELECT name, tenant, agents, voters, for_people, COALESCE(to_jsonb(t) ->> 'locks', '') AS locks,
+                  COALESCE(to_jsonb(t) ->> 'publishes', '') AS publishes, COALESCE(to_jsonb(t) ->> 'subscribes', '') AS subscribes
+                FROM coordination.team t ORDER BY name
+                """,
                 row => new Team
                 {
-                    Name = row.GetString(0),
-                    Tenant = row.GetString(1),
-                    Agents = Names(row.GetString(2)),
-                    Voters = Names(row.GetString(3)),
-                    ForPeople = row.GetBoolean(4),
-                    Locks = Names(row.GetString(5)),
-                    Publishes = Names(row.GetString(6)),
-                    Subscribes = Names(row.GetString(7)),
+                    Name = row.Text("name"),
+                    Tenant = row.Text("tenant"),
+                    Agents = Names(row.Text("agents")),
+                    Voters = Names(row.Text("voters")),
+                    ForPeople = row.Bool("for_people"),
+                    Locks = Names(row.Text("locks")),
+                    Publishes = Names(row.Text("publishes")),
+                    Subscribes = Names(row.Text("subscribes")),
                 },
                 cancellationToken
             );
         }
-        catch (DbException error) when (sql.IsMissingTable(error))
+        catch (DbException error) when (units.Dialect.IsMissingTable(error))
         {
             // The database's schema is older than this program.
             return [];

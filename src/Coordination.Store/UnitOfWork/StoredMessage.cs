@@ -8,8 +8,6 @@ internal static class StoredMessage
     /// <summary>The shared columns, in the order <see cref="Read"/> expects them.</summary>
     public const string Columns = "message_id, group_id, message_type, destination, content_type, body, meta, mandatory, expires_at";
 
-    public const int ColumnCount = 9;
-
     public static OutgoingMessage Read(DbDataReader reader, SqlDialect dialect, int first)
     {
         var meta = MessageMeta.Read(reader.IsDBNull(first + 6) ? null : reader.GetString(first + 6));

@@ -48,34 +48,32 @@ internal sealed record PendingWork(WorkKind Kind, string Name, DateTimeOffset Du
         CancellationToken cancellationToken
     ) =>
         units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT {(int)WorkKind.Message} AS kind, message_type AS name, due_at, group_id AS run_id, id,
-                       handed_over_at IS NOT NULL OR (token IS NULL AND last_error IS NULL) AS is_active,
-                       CASE WHEN message_type = 'run.timer-due.v1' THEN CAST(body AS TEXT) ->> 'stepId' END AS step_id,
-                       CASE WHEN message_type = 'run.timer-due.v1' THEN CAST(body AS TEXT) ->> 'kind' END AS timer,
-                       CASE WHEN attempts > 0 AND mandatory THEN last_error END AS obstacle
-                FROM outbox
-                UNION ALL
-                SELECT {(int)WorkKind.Claim}, agent_type, expires_at, run_id, 0, owner IS NOT NULL, step_id, NULL,
-                       'Register the version ' || COALESCE(needs_contract, needs_definition) || '.'
-                FROM ({OpenClaims.Query(units.Dialect)})
-                UNION ALL
-                SELECT {(int)WorkKind.Schedule}, name, next_at, NULL, 0, FALSE, NULL, NULL, NULL
-                FROM schedule WHERE next_at IS NOT NULL AND error IS NULL
-                UNION ALL
-                SELECT {(int)WorkKind.LockDelay}, name, closed_until, NULL, 0, FALSE, NULL, NULL, NULL
-                FROM lock_request WHERE granted_at IS NOT NULL AND closed_until IS NOT NULL
-                """
-            ),
-            units.Dialect.ByName(row => new PendingWork((WorkKind)row.Int("kind"), row.Text("name"), row.Time("due_at"))
+            $"""
+            SELECT {(int)WorkKind.Message:literal} AS kind, message_type AS name, due_at, group_id AS run_id, id,
+                   handed_over_at IS NOT NULL OR (token IS NULL AND last_error IS NULL) AS is_active,
+                   CASE WHEN message_type = 'run.timer-due.v1' THEN CAST(body AS TEXT) ->> 'stepId' END AS step_id,
+                   CASE WHEN message_type = 'run.timer-due.v1' THEN CAST(body AS TEXT) ->> 'kind' END AS timer,
+                   CASE WHEN attempts > 0 AND mandatory THEN last_error END AS obstacle
+            FROM outbox
+            UNION ALL
+            SELECT {(int)WorkKind.Claim:literal}, agent_type, expires_at, run_id, 0, owner IS NOT NULL, step_id, NULL,
+                   'Register the version ' || COALESCE(needs_contract, needs_definition) || '.'
+            FROM ({OpenClaims.Query})
+            UNION ALL
+            SELECT {(int)WorkKind.Schedule:literal}, name, next_at, NULL, 0, FALSE, NULL, NULL, NULL
+            FROM schedule WHERE next_at IS NOT NULL AND error IS NULL
+            UNION ALL
+            SELECT {(int)WorkKind.LockDelay:literal}, name, closed_until, NULL, 0, FALSE, NULL, NULL, NULL
+            FROM lock_request WHERE granted_at IS NOT NULL AND closed_until IS NOT NULL
+            """,
+            row => new PendingWork((WorkKind)row.Int("kind"), row.Text("name"), row.Time("due_at"))
             {
                 RunId = row.IdOrNull("run_id"),
                 StepId = row.TextOrNull("step_id"),
                 IsActive = row.Bool("is_active") || claimedRows.Contains(row.Long("id")),
                 Timer = row.TextOrNull("timer"),
                 Obstacle = row.TextOrNull("obstacle"),
-            }),
+            },
             cancellationToken
         );
 }

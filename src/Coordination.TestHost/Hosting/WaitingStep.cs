@@ -29,34 +29,26 @@ internal sealed record WaitingStep(Guid RunId, string RunName, string StepId, st
 
     public static Task<IReadOnlyList<WaitingStep>> ReadAsync(IUnitOfWorkFactory units, CancellationToken cancellationToken) =>
         units.QueryAsync(
-            new Statement(
-                """
-                SELECT r.run_id, r.name, s.value ->> 'id' AS step_id, s.value ->> 'status' AS status, s.value ->> 'waitingOn' AS waits_for,
-                       s.value -> 'wait' ->> 'reason' AS reason,
-                       CAST(unixepoch(s.value -> 'wait' ->> 'until', 'subsec') * 1000000 AS INTEGER) AS until,
-                       (SELECT min(at) FROM (
-                            SELECT COALESCE(j.retry_at, CAST(unixepoch(replace(j.detail, 'until ', ''), 'subsec') * 1000000 AS INTEGER)) AS at
-                            FROM effect_journal j
-                            WHERE j.run_id = r.run_id AND j.step_id = s.value ->> 'id' AND s.value ->> 'status' = 'input-wait'
-                              AND (j.retry_at IS NOT NULL OR j.tool = 'sleep' OR j.detail LIKE 'until %'))
-                        WHERE at > (unixepoch() - 60) * 1000000) AS next_timeout,
-                       (SELECT max(at) FROM (
-                            SELECT sent_at AS at FROM run_message m WHERE m.run_id = r.run_id
-                            UNION ALL SELECT ended_at FROM coord_v1_children c WHERE c.parent_run_id = r.run_id)) AS last_arrival,
-                       s.value ->> 'questionId' AS question_id,
-                       CAST(unixepoch(s.value ->> 'waitEndsAt', 'subsec') * 1000000 AS INTEGER) AS ends_at, s.value ->> 'ballotId' AS ballot_id
-                FROM whole_run r CROSS JOIN json_each(r.steps) AS s
-                WHERE s.value ->> 'waitingOn' <> 'earlier steps'
-                ORDER BY r.accepted_at, s.key
-                """
-            ),
-            units.Dialect.ByName(row => new WaitingStep(
-                row.Id("run_id"),
-                row.Text("name"),
-                row.Text("step_id"),
-                row.Text("status"),
-                row.Text("waits_for")
-            )
+            $"""
+            SELECT r.run_id, r.name, s.value ->> 'id' AS step_id, s.value ->> 'status' AS status, s.value ->> 'waitingOn' AS waits_for,
+                   s.value -> 'wait' ->> 'reason' AS reason,
+                   CAST(unixepoch(s.value -> 'wait' ->> 'until', 'subsec') * 1000000 AS INTEGER) AS until,
+                   (SELECT min(at) FROM (
+                        SELECT COALESCE(j.retry_at, CAST(unixepoch(replace(j.detail, 'until ', ''), 'subsec') * 1000000 AS INTEGER)) AS at
+                        FROM effect_journal j
+                        WHERE j.run_id = r.run_id AND j.step_id = s.value ->> 'id' AND s.value ->> 'status' = 'input-wait'
+                          AND (j.retry_at IS NOT NULL OR j.tool = 'sleep' OR j.detail LIKE 'until %'))
+                    WHERE at > (unixepoch() - 60) * 1000000) AS next_timeout,
+                   (SELECT max(at) FROM (
+                        SELECT sent_at AS at FROM run_message m WHERE m.run_id = r.run_id
+                        UNION ALL SELECT ended_at FROM coord_v1_children c WHERE c.parent_run_id = r.run_id)) AS last_arrival,
+                   s.value ->> 'questionId' AS question_id,
+                   CAST(unixepoch(s.value ->> 'waitEndsAt', 'subsec') * 1000000 AS INTEGER) AS ends_at, s.value ->> 'ballotId' AS ballot_id
+            FROM whole_run r CROSS JOIN json_each(r.steps) AS s
+            WHERE s.value ->> 'waitingOn' <> 'earlier steps'
+            ORDER BY r.accepted_at, s.key
+            """,
+            row => new WaitingStep(row.Id("run_id"), row.Text("name"), row.Text("step_id"), row.Text("status"), row.Text("waits_for"))
             {
                 Reason = row.TextOrNull("reason"),
                 EndsAt = row.TimeOrNull("until"),
@@ -65,7 +57,7 @@ internal sealed record WaitingStep(Guid RunId, string RunName, string StepId, st
                 QuestionId = row.TextOrNull("question_id"),
                 QuestionEndsAt = row.TimeOrNull("ends_at"),
                 BallotId = row.IdOrNull("ballot_id"),
-            }),
+            },
             cancellationToken
         );
 

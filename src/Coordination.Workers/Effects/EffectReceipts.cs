@@ -118,6 +118,7 @@ internal static class EffectReceipts
                 return;
             }
 
+            // The table belongs to the application, whose own migration creates it.
             if (!hasReceipt && DatabaseErrors.IsMissingTable(error))
             {
                 throw new PermanentFailure(

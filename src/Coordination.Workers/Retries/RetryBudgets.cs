@@ -23,14 +23,15 @@ internal interface IRetryBudgets
 internal sealed class RetryBudgets(IUnitOfWorkFactory units, WorkerIdentity identity, TimeProvider time, ILogger<RetryBudgets> logger)
     : IRetryBudgets
 {
+    private static readonly Sql Slot = Sql.Of(sql => $"CAST({sql.UnixSeconds} / {(long)RetryRules.Slot.TotalSeconds} AS bigint)");
+
     private readonly FirstAttempts firsts = new(time);
-    private readonly SqlDialect sql = units.Dialect;
-    private readonly string table = units.Dialect.Table("retry_budget");
 
     // Each team has a budget of its own. The database stamps a team's rows and shows the team only those; other workers leave stamped rows out.
-    private readonly string own = units.Dialect.HasRoles
-        ? " AND (strpos(worker, chr(31)) = 0 OR starts_with(worker, SESSION_USER || chr(31)))"
-        : "";
+    private readonly Sql own = Sql.If(
+        units.Dialect.HasRoles,
+        $"AND (strpos(worker, chr(31)) = 0 OR starts_with(worker, SESSION_USER || chr(31)))"
+    );
 
     public void First(string backend) => firsts.Count(backend);
 
@@ -63,57 +64,39 @@ internal sealed class RetryBudgets(IUnitOfWorkFactory units, WorkerIdentity iden
     )
     {
         await using var work = units.Create(alone: true);
-        var slot = $"CAST({sql.UnixSeconds} / {(long)RetryRules.Slot.TotalSeconds} AS bigint)";
+        var slots = (long)(RetryRules.Window / RetryRules.Slot);
         // The row without a worker is the backend's lock: the next worker waits for it, and then sees the retries granted so far.
         await work.QueryAsync(
-            new Statement(
-                $"""
-                INSERT INTO {table} AS b (backend, slot, worker, firsts, retries) VALUES (@backend, 0, '', 0, 0)
-                ON CONFLICT (backend, slot, worker) DO UPDATE SET firsts = b.firsts + 1 RETURNING 1
-                """,
-                ("backend", backend, ColumnKind.Text)
-            ),
-            row => row.GetInt32(0),
+            $"""
+            INSERT INTO coordination.retry_budget AS b (backend, slot, worker, firsts, retries) VALUES ({backend}, 0, '', 0, 0)
+            ON CONFLICT (backend, slot, worker) DO UPDATE SET firsts = b.firsts + 1 RETURNING 1
+            """,
+            _ => true,
             cancellationToken
         );
         var sums = await work.QueryAsync(
-            new Statement(
-                $"""
-                SELECT CAST(COALESCE(SUM(firsts), 0) AS bigint), CAST(COALESCE(SUM(retries), 0) AS bigint),
-                  CAST(COALESCE(SUM(CASE WHEN slot = {slot} THEN retries ELSE 0 END), 0) AS bigint)
-                FROM {table} WHERE backend = @backend AND slot > {slot} - @slots{own}
-                """,
-                ("backend", backend, ColumnKind.Text),
-                ("slots", (long)(RetryRules.Window / RetryRules.Slot), ColumnKind.Int64)
-            ),
-            row => (Firsts: row.GetInt64(0), Retries: row.GetInt64(1), Now: row.GetInt64(2)),
+            $"""
+            SELECT CAST(COALESCE(SUM(firsts), 0) AS bigint) AS firsts, CAST(COALESCE(SUM(retries), 0) AS bigint) AS retries,
+              CAST(COALESCE(SUM(CASE WHEN slot = {Slot} THEN retries ELSE 0 END), 0) AS bigint) AS retries_in_slot
+            FROM coordination.retry_budget WHERE backend = {backend} AND slot > {Slot} - {slots} {own}
+            """,
+            row => (Firsts: row.Long("firsts"), Retries: row.Long("retries"), Now: row.Long("retries_in_slot")),
             cancellationToken
         );
         var allowed = RetryRules.Allows(sums[0].Firsts + counted.Sum(c => c.Count), sums[0].Retries, sums[0].Now);
         foreach (var (slotsAgo, count) in counted.Append((0, 0)))
         {
+            var retries = allowed && slotsAgo == 0 && count == 0 ? 1L : 0L;
             work.Execute(
-                new Statement(
-                    $"""
-                    INSERT INTO {table} AS b (backend, slot, worker, firsts, retries) VALUES (@backend, {slot} - @ago, @worker, @firsts, @retries)
-                    ON CONFLICT (backend, slot, worker) DO UPDATE SET firsts = b.firsts + excluded.firsts, retries = b.retries + excluded.retries
-                    """,
-                    ("backend", backend, ColumnKind.Text),
-                    ("ago", (long)slotsAgo, ColumnKind.Int64),
-                    ("worker", identity.Owner, ColumnKind.Text),
-                    ("firsts", count, ColumnKind.Int64),
-                    ("retries", allowed && slotsAgo == 0 && count == 0 ? 1L : 0L, ColumnKind.Int64)
-                )
+                $"""
+                INSERT INTO coordination.retry_budget AS b (backend, slot, worker, firsts, retries)
+                VALUES ({backend}, {Slot} - {slotsAgo}, {identity.Owner}, {count}, {retries})
+                ON CONFLICT (backend, slot, worker) DO UPDATE SET firsts = b.firsts + excluded.firsts, retries = b.retries + excluded.retries
+                """
             );
         }
 
-        work.Execute(
-            new Statement(
-                $"DELETE FROM {table} WHERE backend = @backend AND slot > 0 AND slot <= {slot} - @slots",
-                ("backend", backend, ColumnKind.Text),
-                ("slots", 2 * (long)(RetryRules.Window / RetryRules.Slot), ColumnKind.Int64)
-            )
-        );
+        work.Execute($"DELETE FROM coordination.retry_budget WHERE backend = {backend} AND slot > 0 AND slot <= {Slot} - {2 * slots}");
         await work.CommitAsync(cancellationToken);
         return allowed;
     }

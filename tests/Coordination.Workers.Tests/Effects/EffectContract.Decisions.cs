@@ -99,8 +99,6 @@ public abstract partial class EffectContract
         var node = await NodeAsync("a");
         var sink = new Sink();
         await RefusedAsync(node, sink, null, "needs a decision");
-        // A database without ballots knows of no decision; nothing breaks.
-        await RefusedAsync(node, sink, new DecisionToken(Guid.NewGuid(), "refund"), "unknown or not decided");
         await MakeDecisionsAsync(node);
         await RefusedAsync(node, sink, new DecisionToken(Guid.NewGuid(), "refund"), "unknown or not decided");
         sink.Calls.ShouldBeEmpty();
