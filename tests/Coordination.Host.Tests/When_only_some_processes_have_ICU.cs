@@ -88,7 +88,7 @@ public sealed class When_only_some_processes_have_ICU : IDisposable
         async Task AnnounceAsync()
         {
             await using var work = units.Create();
-            await new ContractStore(units.Dialect).AnnounceAsync(work, new("pay", "pay.v1"), new() { Input = schema }, "1", Cancel);
+            await ContractStore.AnnounceAsync(work, new("pay", "pay.v1"), new() { Input = schema }, "1", Cancel);
             await work.CommitAsync(Cancel);
         }
     }

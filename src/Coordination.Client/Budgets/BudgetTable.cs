@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Coordination.Persistence;
 
 namespace Coordination.Client;
@@ -68,8 +67,6 @@ internal sealed class BudgetTable(SqlDialect sql)
 
     private static readonly string Replace =
         "UPDATE SET " + string.Join(", ", $"{Columns}, changed_at".Split(", ").Skip(1).Select(column => $"{column} = excluded.{column}"));
-
-    public BudgetRow Read(DbDataReader reader) => Read(new Row(sql, reader));
 
     public static BudgetRow Read(Row row) =>
         new()

@@ -10,23 +10,20 @@ internal static class StandingActs
 {
     private const int MaxListed = 100;
 
-    public static Sql Query(SqlDialect sql, Guid runId, bool hasEffects = true)
+    public static Sql Query(SqlDialect sql, Guid runId)
     {
         if (!sql.IsSqlite)
         {
             return $"SELECT * FROM coordination.standing_acts({runId}) LIMIT {MaxListed + 1}";
         }
 
-        Sql effects = $"""
+        return $"""
+            WITH RECURSIVE tree (id) AS (SELECT {runId} UNION SELECT c.run_id FROM tree JOIN run_child c ON c.parent_run_id = tree.id)
             SELECT * FROM (SELECT e.run_id, e.step_id, e.tool, e.status FROM tree JOIN effect e ON e.run_id = tree.id
               WHERE NOT e.compensating AND e.class <> 'pure' AND e.status NOT IN ('failed', 'retryable', 'notdone')
                 AND NOT EXISTS (SELECT 1 FROM run_history h WHERE h.run_id = e.run_id AND h.step_id = e.step_id AND h.type = 'step-compensated')
               ORDER BY e.created_at, e.effect_key)
             UNION ALL
-            """;
-        return $"""
-            WITH RECURSIVE tree (id) AS (SELECT {runId} UNION SELECT c.run_id FROM tree JOIN run_child c ON c.parent_run_id = tree.id)
-            {Sql.If(hasEffects, effects)}
             SELECT c.run_id, NULL AS step_id, NULL AS tool, NULL AS status FROM tree JOIN run_chain c ON c.origin_run_id = tree.id WHERE c.kind = 'detached'
             LIMIT {MaxListed + 1}
             """;

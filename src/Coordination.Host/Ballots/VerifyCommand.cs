@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
+using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
 using Coordination.Workers;
 
@@ -101,7 +102,7 @@ internal static class VerifyCommand
         if (ballot.ErasedAt is null || office.IsTeam)
             return [];
         var stored = await office.Units.QueryAsync(
-            BallotErasure.DecisionOf(office.Units.Dialect, ballot.BallotId),
+            BallotErasure.DecisionOf(ballot.BallotId),
             BallotErasure.ReadDecision,
             cancellationToken
         );

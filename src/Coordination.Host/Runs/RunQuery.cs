@@ -51,7 +51,7 @@ internal static class RunQuery
     /// <summary>Waits briefly until the list reflects every history entry from before the query. A monitor may have stopped a moment ago.</summary>
     private static async Task<bool> CatchesUpAsync(IQueries database, DateTimeOffset asked, CancellationToken cancellationToken)
     {
-        var position = Sql.Of(HistoryFeed.Column);
+        var position = CommitOrder.Of(database.Dialect).Position;
         var (time, began) = (TimeProvider.System, TimeProvider.System.GetTimestamp());
         var from = (await new ProjectionReads(database).StateAsync(cancellationToken))?.Position ?? 0;
         Sql missing = $"""

@@ -135,7 +135,7 @@ internal sealed class LiveProbes(Reads reads)
     /// <summary>When the oldest entry was written that the list does not show yet; null: it shows all.</summary>
     public async Task<DateTimeOffset?> BehindAsync(CancellationToken cancellationToken)
     {
-        var position = Sql.Of(HistoryFeed.Column);
+        var position = CommitOrder.Of(reads.Dialect).Position;
         var rows = await reads.QueryAsync(
             $"""
             SELECT min(h.at) AS oldest FROM (

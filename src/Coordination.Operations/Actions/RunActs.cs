@@ -13,7 +13,7 @@ internal sealed record ActRun(Guid RunId, string Tenant, string Name, string Sta
     /// <summary>Returns the run with this id, or the run that its submission joined.</summary>
     public static Task<ActRun?> FindAsync(Reads reads, Guid id, CancellationToken cancellationToken)
     {
-        var run = JoinedRunSql.Of(reads.Dialect, id);
+        var run = Sql.Of(JoinedRuns.Sql, id);
         var erasedAt = Sql.Raw(ErasureTime.Of(reads.Dialect, "run_id"));
         return reads.FindAsync(
             $"SELECT run_id, tenant, name, status, {erasedAt} AS erased_at FROM coordination.coord_v1_runs WHERE run_id = {run} AND joined_run_id IS NULL",

@@ -1,11 +1,10 @@
-using System.Data.Common;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 
 namespace Coordination.Operations;
 
 /// <summary>Previews running a run again from a step, by the rules that the host applies when the request arrives.</summary>
-internal sealed class RunFromStep(Reads reads) : RerunReads(reads.Dialect)
+internal sealed class RunFromStep(Reads reads) : RerunReads
 {
     private const int MaxListed = 20;
 
@@ -61,11 +60,8 @@ internal sealed class RunFromStep(Reads reads) : RerunReads(reads.Dialect)
             : [.. own, .. all.Where(work => work.IsOfChild).Select(work => work.Name)];
     }
 
-    protected override Task<IReadOnlyList<T>> QueryAsync<T>(
-        Statement statement,
-        Func<DbDataReader, T> read,
-        CancellationToken cancellationToken
-    ) => reads.QueryAsync(statement, read, cancellationToken);
+    protected override Task<IReadOnlyList<T>> QueryAsync<T>(Sql query, Func<Row, T> read, CancellationToken cancellationToken) =>
+        reads.QueryAsync(query, read, cancellationToken);
 
     private static string Describe(Rerun rerun)
     {

@@ -37,7 +37,7 @@ internal sealed class AuditReads(Reads reads)
     {
         var before = Cursor.Read(after, 1, values => values[0].GetInt64());
         var size = Page.Size(limit);
-        var joined = JoinedRunSql.Of(reads.Dialect, filter.Run.GetValueOrDefault());
+        var joined = Sql.Of(JoinedRuns.Sql, filter.Run.GetValueOrDefault());
         var where = Conditions.Where([
             Conditions.If(before is not null, $"id < {before}"),
             Conditions.If(filter.Actor is not null, $"actor = {filter.Actor}"),

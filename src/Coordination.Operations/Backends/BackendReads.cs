@@ -1,6 +1,6 @@
 namespace Coordination.Operations;
 
-/// <summary>Reads the backends for the monitor. A database that lacks their tables has none.</summary>
+/// <summary>Reads the backends for the monitor.</summary>
 internal sealed class BackendReads
 {
     private readonly Reads reads;
@@ -19,8 +19,6 @@ internal sealed class BackendReads
     public Task<IReadOnlyList<BackendView>> ActiveAsync(CancellationToken cancellationToken) =>
         ReadAsync(BackendAdmin.Active, cancellationToken);
 
-    private async Task<IReadOnlyList<BackendView>> ReadAsync(TimeSpan usedWithin, CancellationToken cancellationToken) =>
-        await reads.QueryAsync(reads.Dialect.TableExists("backend_state"), _ => 1, cancellationToken) is []
-            ? []
-            : await reads.QueryAsync(admin.Listing(usedWithin), row => BackendView.Of(admin.Read(row)), cancellationToken);
+    private Task<IReadOnlyList<BackendView>> ReadAsync(TimeSpan usedWithin, CancellationToken cancellationToken) =>
+        reads.QueryAsync(admin.Listing(usedWithin), row => BackendView.Of(admin.Read(row)), cancellationToken);
 }

@@ -17,7 +17,7 @@ internal sealed class ChainReads(Reads reads)
     /// <exception cref="Refusal">There is no such run.</exception>
     public async Task<RunChain> OfAsync(Guid runId, CancellationToken cancellationToken)
     {
-        var run = JoinedRunSql.Of(reads.Dialect, runId);
+        var run = Sql.Of(JoinedRuns.Sql, runId);
         var next = await reads.QueryAsync(
             $"SELECT run_id FROM coordination.run_chain WHERE origin_run_id = {run} AND kind = 'detached' ORDER BY at, run_id LIMIT 10",
             row => row.Id("run_id"),

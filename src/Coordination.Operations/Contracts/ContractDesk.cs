@@ -8,8 +8,6 @@ namespace Coordination.Operations;
 /// <summary>Deprecates, retires and restores contracts, and accepts their schema changes, for an operator. Each change commits together with its audit entry.</summary>
 internal sealed class ContractDesk(IUnitOfWorkFactory units, ContractReads contracts, AuditTrail audit, TimeProvider time)
 {
-    private readonly ContractStore store = new(units.Dialect);
-
     /// <summary>Finds a contract. The agent type is needed only if several types have announced the contract.</summary>
     /// <exception cref="Refusal">There is no such contract, or more than one.</exception>
     public async Task<ContractView> FindAsync(string? agentType, string contract, CancellationToken cancellationToken)
@@ -65,7 +63,7 @@ internal sealed class ContractDesk(IUnitOfWorkFactory units, ContractReads contr
                 $"retires on {retiresOn ?? "no set day"}, successor {successor ?? "none"}"
             ),
             contract,
-            work => store.Deprecate(work, contract.Key, retiredFrom, successor),
+            work => ContractStore.Deprecate(work, contract.Key, retiredFrom, successor),
             cancellationToken
         );
     }
@@ -91,7 +89,7 @@ internal sealed class ContractDesk(IUnitOfWorkFactory units, ContractReads contr
                 $"successor {successor ?? contract.Successor ?? "none"}"
             ),
             contract,
-            work => store.Retire(work, contract.Key, successor),
+            work => ContractStore.Retire(work, contract.Key, successor),
             cancellationToken
         );
     }
@@ -103,7 +101,7 @@ internal sealed class ContractDesk(IUnitOfWorkFactory units, ContractReads contr
             : ChangeAsync(
                 new(viewer, "contract.restore", Target(contract), null, "done", reason, $"it was {contract.State}"),
                 contract,
-                work => store.Restore(work, contract.Key),
+                work => ContractStore.Restore(work, contract.Key),
                 cancellationToken
             );
 
@@ -129,7 +127,7 @@ internal sealed class ContractDesk(IUnitOfWorkFactory units, ContractReads contr
                     Text.Bounded($"{hash}: {string.Join("; ", change.Differences)}", 2_000)
                 ),
                 contract,
-                work => store.Accept(work, contract.Key, hash),
+                work => ContractStore.Accept(work, contract.Key, hash),
                 cancellationToken
             );
 

@@ -54,7 +54,6 @@ internal sealed class ContractReads(Reads reads)
 {
     private static readonly Sql MaxContracts = $"5000";
     private static readonly Sql MaxChanges = $"200";
-    private static readonly TimeSpan LiveFor = TimeSpan.FromMilliseconds(ContractStore.LiveForMs);
 
     /// <summary>Lists contracts by agent type and name. A null filter matches all.</summary>
     public async Task<IReadOnlyList<ContractView>> ListAsync(string? agentType, string? contract, CancellationToken cancellationToken)
@@ -101,7 +100,7 @@ internal sealed class ContractReads(Reads reads)
             FROM coordination.contract_schema c JOIN coordination.contract_schema a ON a.agent_type = c.agent_type AND a.contract = c.contract
               AND a.hash = (SELECT s.hash {siblings} AND s.accepted_at IS NOT NULL ORDER BY s.accepted_at DESC, s.hash LIMIT 1)
             WHERE c.accepted_at IS NULL AND {matches}
-              AND (c.last_seen_at > {-LiveFor:fromNow} OR NOT EXISTS (SELECT 1 {siblings} AND s.last_seen_at > c.last_seen_at))
+              AND (c.last_seen_at > {-ContractStore.LiveFor:fromNow} OR NOT EXISTS (SELECT 1 {siblings} AND s.last_seen_at > c.last_seen_at))
             ORDER BY c.first_seen_at DESC, c.hash LIMIT {MaxChanges}
             """,
             row =>

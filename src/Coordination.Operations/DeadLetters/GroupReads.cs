@@ -51,9 +51,7 @@ internal sealed class GroupReads
     {
         var now = time.GetUtcNow();
         var since = now.AddHours(-Spark.Hours);
-        var age = reads.Dialect.IsSqlite
-            ? (Sql)$"({now} - parked_at) / 3600000000"
-            : (Sql)$"floor(extract(epoch FROM (CAST({now} AS timestamptz) - parked_at)) / 3600)::int";
+        var age = reads.Dialect.HoursBetween($"parked_at", now);
         var counts = await reads.QueryAsync(
             $"""
             SELECT alike, CASE WHEN parked_at > {since} THEN {age} ELSE -1 END AS hours, count(*) AS letters,

@@ -37,7 +37,7 @@ internal sealed class EffectReads(Reads reads)
     )
     {
         var (part, at, key) = Cursor.Place(after);
-        var joined = JoinedRunSql.Of(reads.Dialect, run.GetValueOrDefault());
+        var joined = Sql.Of(JoinedRuns.Sql, run.GetValueOrDefault());
         var ofRun = Conditions.If(run is not null, $"run_id = {joined}");
         Sql?[] filters = [Conditions.Tenants(tenants), Search.In(words, "effect_key", "tool", "scope", "step_id")];
         var doubt = new Listing<EffectView>

@@ -14,8 +14,7 @@ internal sealed record StepQuestion(string Subject, string QuestionId, JsonEleme
         $"(SELECT p.body FROM coordination.coord_v1_payloads p WHERE p.run_id = s.run_id AND p.step_id = s.step_id AND p.kind = 'question' LIMIT 1)";
 
     /// <summary>An expression for the assignee of that question.</summary>
-    internal static readonly Sql Assignee =
-        $"({Sql.Of(dialect => dialect.IsSqlite ? "(" : "CAST(")}{Body}{Sql.Of(dialect => dialect.IsSqlite ? ")" : " AS json)")} ->> 'assignee')";
+    internal static readonly Sql Assignee = SqlFragments.JsonMember(Body, "assignee");
 
     /// <summary>A condition that the row <c>m</c> of <c>monitor_run</c> has a question for this assignee.</summary>
     internal static Sql RunAsks(string assignee) =>

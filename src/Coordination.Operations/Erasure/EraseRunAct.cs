@@ -1,5 +1,6 @@
 using Coordination.Persistence;
 using Coordination.Sagas.Erasure;
+using Coordination.Sagas.Runs;
 
 namespace Coordination.Operations;
 

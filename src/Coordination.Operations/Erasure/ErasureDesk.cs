@@ -1,7 +1,6 @@
 using System.Net;
 using Coordination.Contracts;
 using Coordination.Persistence;
-using Coordination.Sagas.Erasure;
 
 namespace Coordination.Operations;
 
@@ -95,7 +94,7 @@ internal sealed class ErasureDesk(
             UnknownIds =
             [
                 .. isKnown[false].Where(one => one.Target.Run is not null).Select(one => (one.Target.Run!.Value, "run")),
-                .. (list.Messages ?? []).Select(id => (id, RunErasure.MessageKind)),
+                .. (list.Messages ?? []).Select(id => (id, ConversationErasure.MessageKind)),
             ],
         };
         return await WithRecordsAsync(plan, cancellationToken);

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Coordination.Persistence;
-using Coordination.Sagas.Erasure;
 
 namespace Coordination.Operations;
 
@@ -43,9 +42,9 @@ internal sealed record ErasureList
         return new()
         {
             Format = CurrentFormat,
-            Runs = [.. rows.Where(row => row.Kind is not ("ballot" or "record" or RunErasure.MessageKind)).Select(row => row.Id)],
+            Runs = [.. rows.Where(row => row.Kind is not ("ballot" or "record" or ConversationErasure.MessageKind)).Select(row => row.Id)],
             Ballots = [.. rows.Where(row => row.Kind == "ballot").Select(row => row.Id)],
-            Messages = rows.Where(row => row.Kind == RunErasure.MessageKind).Select(row => row.Id).ToList() is [_, ..] messages
+            Messages = rows.Where(row => row.Kind == ConversationErasure.MessageKind).Select(row => row.Id).ToList() is [_, ..] messages
                 ? messages
                 : null,
             Records =

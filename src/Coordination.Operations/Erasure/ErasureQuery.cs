@@ -129,7 +129,7 @@ internal sealed class ErasureQuery
     /// </summary>
     private static Sql WithLabel(IEnumerable<string> labels)
     {
-        var ofConversation = Sql.Of(sql => sql.IsSqlite ? "json_each(c.labels)" : "json_array_elements_text(CAST(c.labels AS json))");
+        var ofConversation = SqlFragments.JsonElements($"c.labels");
         return $"""
             SELECT id, tenant, kind FROM (SELECT run_id AS id, tenant, kind FROM coordination.run_label WHERE label {labels:in}
               UNION ALL SELECT run_id, tenant, kind FROM coordination.run_label WHERE (tenant, label) IN (

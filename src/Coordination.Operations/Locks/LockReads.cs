@@ -53,7 +53,7 @@ internal sealed class LockReads(Reads reads)
     /// <summary>Finds what blocks a run's requests now. The run's own state names only the locks, because their holders change without it.</summary>
     public async Task<IReadOnlyList<LockWait>> WaitsAsync(Guid runId, CancellationToken cancellationToken)
     {
-        var run = JoinedRunSql.Of(reads.Dialect, runId);
+        var run = Sql.Of(JoinedRuns.Sql, runId);
         var waiting = await reads.QueryAsync(
             $"""
             SELECT w.tenant, w.name, w.step_id, w.asked_at, w.scope, count(o.ticket) AS ahead

@@ -18,14 +18,11 @@ internal sealed record NameQuery(IReadOnlyCollection<string>? Tenants, string? P
     /// <summary>Completes a query that has the columns <c>tenant</c> and <c>name</c>, with one row more than the page has.</summary>
     public Sql Complete(SqlDialect dialect, Sql query, Sql? condition = null, Sql? grouping = null)
     {
-        var hasPrefix = dialect.IsSqlite
-            ? (Sql)$"name >= {Prefix} AND substr(name, 1, length({Prefix})) = {Prefix}"
-            : (Sql)$"starts_with(name, {Prefix})";
         var after = Cursor.Read(After, 2, last => (Tenant: Stored(last[0].GetString()), Name: Stored(last[1].GetString())));
         var where = Conditions.Where([
             condition,
             Conditions.Tenants(Tenants),
-            Conditions.If(!string.IsNullOrEmpty(Prefix), hasPrefix),
+            Conditions.If(!string.IsNullOrEmpty(Prefix), dialect.StartsWith($"name", Prefix)),
             Conditions.If(after is not null, $"(tenant, name) > ({after?.Tenant}, {after?.Name})"),
         ]);
         var (groups, limit) = (grouping ?? Sql.Empty, Sql.Raw($"{Size + 1}"));

@@ -26,7 +26,7 @@ internal sealed class TimerReads(Reads reads)
     {
         if (run is { } one)
         {
-            var joined = JoinedRunSql.Of(reads.Dialect, one);
+            var joined = Sql.Of(JoinedRuns.Sql, one);
             var resolved = await reads.QueryAsync($"SELECT {joined} AS run_id", row => row.Id("run_id"), cancellationToken);
             return new TimerPage(await OfRunAsync(resolved[0], cancellationToken), null);
         }

@@ -103,14 +103,13 @@ internal sealed class UsageFeed(IUnitOfWorkFactory units)
                 "run_id, step_id, type, at",
                 "step_id IS NOT NULL"
             ),
-            sql.ByName(row =>
+            row =>
                 (
                     row.Id("run_id"),
                     row.Text("type") is (HistoryEvents.StepDispatched or HistoryEvents.StepCompensating) and var type
                         ? new SentAttempt(row.Id("run_id"), row.Text("step_id"), type == HistoryEvents.StepCompensating, row.Time("at"))
                         : null
-                )
-            ),
+                ),
             cancellationToken
         );
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using Coordination.Persistence;
-using Coordination.Sagas.Erasure;
+using Coordination.Sagas.Schema;
 
 namespace Coordination.Operations;
 
@@ -25,7 +25,7 @@ internal sealed class UsageStore(IUnitOfWorkFactory units)
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
         var (end, now) = await HistoryFeed.EndAsync(queries, cancellationToken);
-        var (start, column) = (UsageDays.Start(now), Sql.Raw(HistoryFeed.Column(sql)));
+        var (start, column) = (UsageDays.Start(now), CommitOrder.Of(sql).Position);
         // Only runs have an index on time. Retention deletes in the same order, so nothing is missing after the end of the oldest finished run.
         var found = await units.QueryAsync(
             $"""
@@ -100,18 +100,14 @@ internal sealed class UsageStore(IUnitOfWorkFactory units)
     public async Task<bool> ForgetAsync(CancellationToken cancellationToken)
     {
         var (_, now) = await FeedState.ReadAsync(queries, cancellationToken);
-        var hasMore = false;
-        foreach (var (table, old) in new[] { ("monitor_usage", "day < @first"), ("monitor_usage_source", "day < @first AND NOT watched") })
-        {
-            // One more day is kept for a pass that began before midnight.
-            var delete = new Statement(
-                sql.DeleteSome(sql.Table(table), old),
-                ("first", UsageDays.Start(now).AddDays(-1), ColumnKind.Time),
-                ("limit", MaxChanges, ColumnKind.Int64)
-            );
-            hasMore |= await units.ExecuteAsync(delete, cancellationToken) == MaxChanges;
-        }
-        return hasMore;
+        // One more day is kept for a pass that began before midnight.
+        Sql isOld = $"day < {UsageDays.Start(now).AddDays(-1)}";
+        var counts = await units.ExecuteAsync(units.Dialect.DeleteSome("monitor_usage", isOld, MaxChanges), cancellationToken);
+        var cursors = await units.ExecuteAsync(
+            units.Dialect.DeleteSome("monitor_usage_source", $"{isOld} AND NOT watched", MaxChanges),
+            cancellationToken
+        );
+        return counts == MaxChanges || cursors == MaxChanges;
     }
 
     /// <summary>Records since when each tool and MCP server has been declared, which announcements do not say.</summary>

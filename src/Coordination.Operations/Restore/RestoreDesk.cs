@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Coordination.Persistence;
+using Coordination.Sagas.Locks;
 
 namespace Coordination.Operations;
 
@@ -150,16 +151,7 @@ internal sealed class RestoreDesk(
     private async Task RaiseTokensAsync(CancellationToken ct)
     {
         var least = time.GetUtcNow().ToUnixTimeMilliseconds() * 1000;
-        if (units.Dialect.IsSqlite)
-        {
-            await units.ExecuteAsync($"UPDATE lock_token SET value = max(value, {least})", ct);
-            return;
-        }
-        Sql raise = $"""
-            SELECT setval('coordination.lock_token', greatest(nextval('coordination.lock_token'), {least})) AS token
-            WHERE has_sequence_privilege('coordination.lock_token', 'UPDATE')
-            """;
-        if (await units.QueryAsync(raise, row => row.Long("token"), ct) is [])
+        if (!await LockStore.Of(units.Dialect).RaiseTokensAsync(units, least, ct))
             throw Refused(
                 "Work is paused, but this login cannot raise the fencing tokens. Repeat the command with the login that runs `migrate`."
             );

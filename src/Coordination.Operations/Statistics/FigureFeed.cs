@@ -82,14 +82,14 @@ internal sealed class FigureFeed(IProjectionLink link)
                 "run_id, at, type, step_id, coalesce(attempt, 0) AS attempt_number, data",
                 counted
             ),
-            link.Dialect.ByName(row => new CountedEntry(
+            row => new CountedEntry(
                 row.Id("run_id"),
                 row.Time("at"),
                 row.Text("type"),
                 row.TextOrNull("step_id"),
                 row.Int("attempt_number"),
                 row.IsNull("data") ? Nothing : JsonSerializer.Deserialize<Dictionary<string, string>>(row.Text("data")) ?? Nothing
-            )),
+            ),
             cancellationToken
         );
     }

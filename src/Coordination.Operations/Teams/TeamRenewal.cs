@@ -12,7 +12,7 @@ internal sealed class TeamRenewal(StoreDatabase database, IUnitOfWorkFactory uni
 
     public async Task<IReadOnlyList<SchemaStep>> PendingAsync(CancellationToken cancellationToken)
     {
-        var all = units.Dialect.IsSqlite ? [] : await teams.ListAsync(cancellationToken);
+        var all = units.Dialect.HasRoles ? await teams.ListAsync(cancellationToken) : [];
         if (all.Count == 0)
             return [];
         var (logins, marker) = (all.Select(team => team.Login), Sql.Raw(TeamGrants.MarkerOf("")));

@@ -4,14 +4,14 @@ using Coordination.Workers;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>Builds the rows of <c>spend_alert</c>. An alert's id names its cause, so each cause is reported once, whichever host sees it.</summary>
-internal sealed class SpendAlerts(SqlDialect sql)
+internal static class SpendAlerts
 {
     /// <summary>A chain that passes either amount is reported, with or without a budget.</summary>
     public static readonly Amount ExpensiveChain = new(10_000_000, 5_000_000);
 
-    public Statement Warning(BudgetRow budget) => Of("budget-warning", budget, null, $"Budget {budget.Id} is 80 % used: {budget.Use()}.");
+    public static Sql Warning(BudgetRow budget) => Of("budget-warning", budget, null, $"Budget {budget.Id} is 80 % used: {budget.Use()}.");
 
-    public Statement Exceeded(BudgetRow budget, string? agentType, string? unpricedModel) =>
+    public static Sql Exceeded(BudgetRow budget, string? agentType, string? unpricedModel) =>
         Of(
             "budget-exceeded",
             budget,
@@ -19,7 +19,7 @@ internal sealed class SpendAlerts(SqlDialect sql)
             $"Budget {budget.Id} {Why(budget, unpricedModel)}. {(budget.Mode == BudgetMode.Fail ? "Calls fail with BUDGET_EXCEEDED." : "Calls go on.")}"
         );
 
-    public Statement Held(BudgetRow budget, string agentType, string? unpricedModel, Spend? chain) =>
+    public static Sql Held(BudgetRow budget, string agentType, string? unpricedModel, Spend? chain) =>
         Of(
             "budget-held",
             budget,
@@ -29,7 +29,7 @@ internal sealed class SpendAlerts(SqlDialect sql)
                 : $"Budget {budget.Id} {Why(budget, unpricedModel)}. Steps of agent {agentType} are held until a person {(unpricedModel is null ? "raises it" : "sets the price")} or cancels their runs."
         );
 
-    public Statement Loop(ChainOrigin origin) =>
+    public static Sql Loop(ChainOrigin origin) =>
         Of(
             $"loop {origin.ChainId}",
             "loop",
@@ -39,7 +39,7 @@ internal sealed class SpendAlerts(SqlDialect sql)
             $"Agents such as {origin.Submitter} and {origin.AgentType} have submitted runs to each other {LoopRules.WarnAt} times, paying for models without any effect or human input. The chain began with run {origin.ChainId}."
         );
 
-    public Statement Expensive(Guid chainId, string agentType, Spend chain) =>
+    public static Sql Expensive(Guid chainId, string agentType, Spend chain) =>
         Of(
             $"expensive-chain {chainId}",
             "expensive-chain",
@@ -54,21 +54,13 @@ internal sealed class SpendAlerts(SqlDialect sql)
         : budget.HasReached(100) ? $"is used up: {budget.Use()}"
         : $"cannot pay for the estimate of the next call: {budget.Use()}";
 
-    private Statement Of(string kind, BudgetRow budget, string? agentType, string message) =>
+    private static Sql Of(string kind, BudgetRow budget, string? agentType, string message) =>
         Of($"{kind} {budget.Id} {budget.Revision}", kind, budget, BudgetRules.RunOf(budget.Id), agentType, message);
 
-    private Statement Of(string id, string kind, BudgetRow? budget, Guid? runId, string? agentType, string message) =>
-        new(
-            $"""
-            INSERT INTO {sql.Table("spend_alert")} (id, kind, budget_id, revision, run_id, agent_type, message, raised_at, logged)
-            VALUES (@id, @kind, @budget, @revision, @run, @agent, @message, {sql.Now}, FALSE) ON CONFLICT (id) DO NOTHING
-            """,
-            ("id", id, ColumnKind.Text),
-            ("kind", kind, ColumnKind.Text),
-            ("budget", budget?.Id, ColumnKind.Text),
-            ("revision", budget?.Revision, ColumnKind.Int64),
-            ("run", runId, ColumnKind.Uuid),
-            ("agent", agentType, ColumnKind.Text),
-            ("message", Text.Bounded(message, 1_000), ColumnKind.Text)
-        );
+    private static Sql Of(string id, string kind, BudgetRow? budget, Guid? runId, string? agentType, string message) =>
+        $"""
+            INSERT INTO coordination.spend_alert (id, kind, budget_id, revision, run_id, agent_type, message, raised_at, logged)
+            VALUES ({id}, {kind}, {budget?.Id}, {budget?.Revision}, {runId}, {agentType}, {Text.Bounded(message, 1_000)}, {Sql.Now}, FALSE)
+            ON CONFLICT (id) DO NOTHING
+            """;
 }

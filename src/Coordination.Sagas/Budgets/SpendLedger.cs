@@ -10,12 +10,13 @@ namespace Coordination.Sagas.Runs;
 internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
 {
     private const int Batch = 500;
-    private const string Sums = "usd, tokens, calls, unknown_calls, estimated_calls";
+    private const string SumColumns = "usd, tokens, calls, unknown_calls, estimated_calls";
+    private static readonly Sql Sums = Sql.Raw(SumColumns);
+    private static readonly Sql Added = Sql.Raw(
+        string.Join(", ", SumColumns.Split(", ").Select(sum => $"{sum} = sums.{sum} + excluded.{sum}"))
+    );
 
-    private readonly SqlDialect sql = units.Dialect;
     private readonly BudgetTable budgets = new(units.Dialect);
-    private readonly SpendAlerts alerts = new(units.Dialect);
-    private readonly OptionalTables tables = new(units.Dialect);
 
     /// <summary>Settles one batch of the calls after an id. Returns the last id if more may follow, otherwise null.</summary>
     /// <param name="after">The id at which the previous batch ended.</param>
@@ -25,12 +26,7 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
     {
         var known = (await teams.GetAsync(cancellationToken)).Values;
         await using var work = units.Create(alone: true);
-        if (!sql.IsSqlite)
-            await work.QueryAsync(
-                new Statement("SELECT set_config('lock_timeout', '2s', TRUE), set_config('jit', 'off', TRUE)"),
-                _ => 1,
-                cancellationToken
-            );
+        await work.SetLocalAsync([("lock_timeout", "2s"), ("jit", "off")], cancellationToken);
         await budgets.LockLedgerAsync(work, cancellationToken);
         var batch = await ReadAsync(work, after, known, cancellationToken);
         if (batch.Count == 0)
@@ -57,14 +53,10 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
             work.Execute(AddToDay(day.Key, Sum(day)));
         AddToRuns(work, paid, parents);
         AddToChains(work, paid, chains, now);
-        work.Execute(new Statement($"DELETE FROM {sql.Table("spend")} WHERE {sql.AnyOf("id", "@ids")}", Ids(calls.Except(paid))));
+        work.Execute($"DELETE FROM coordination.spend WHERE id {Ids(calls.Except(paid)):in}");
         foreach (var ofType in paid.GroupBy(call => call.Axes.AgentType))
             work.Execute(
-                new Statement(
-                    $"UPDATE {sql.Table("spend")} SET settled = TRUE, state = 'ended', agent_type = @agent WHERE {sql.AnyOf("id", "@ids")}",
-                    ("agent", ofType.Key, ColumnKind.Text),
-                    Ids(ofType)
-                )
+                $"UPDATE coordination.spend SET settled = TRUE, state = 'ended', agent_type = {ofType.Key} WHERE id {Ids(ofType):in}"
             );
         await work.CommitAsync(cancellationToken);
         return batch.Count == Batch ? batch[^1].Id : null;
@@ -73,15 +65,12 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
     }
 
     /// <summary>Locks the costs of runs, and returns the runs whose costs another transaction has locked. Their calls wait for a later pass.</summary>
-    private ValueTask<IReadOnlyList<Guid>> LockedRunsAsync(IUnitOfWork work, Guid[] runs, CancellationToken cancellationToken)
+    private static ValueTask<IReadOnlyList<Guid>> LockedRunsAsync(IUnitOfWork work, Guid[] runs, CancellationToken cancellationToken)
     {
-        var costs = $"SELECT run_id, scope FROM {sql.Table("run_cost")} WHERE {sql.AnyOf("run_id", "@runs")}";
+        Sql costs = $"SELECT run_id, scope FROM coordination.run_cost WHERE run_id {runs:in}";
         return work.QueryAsync(
-            new Statement(
-                $"WITH unlocked AS MATERIALIZED ({costs} {sql.ForUpdateSkipLocked}) {costs} EXCEPT SELECT run_id, scope FROM unlocked",
-                ("runs", runs, ColumnKind.Uuid)
-            ),
-            row => sql.ReadGuid(row, 0),
+            $"WITH unlocked AS MATERIALIZED ({costs} {Sql.ForUpdateSkipLocked}) {costs} EXCEPT SELECT run_id, scope FROM unlocked",
+            row => row.Id("run_id"),
             cancellationToken
         );
     }
@@ -110,34 +99,31 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
                     }
             );
 
-    private void Alert(IUnitOfWork work, BudgetRow budget)
+    private static void Alert(IUnitOfWork work, BudgetRow budget)
     {
         if (budget.Mode == BudgetMode.Warn && budget.HasReached(100))
-            work.Execute(alerts.Exceeded(budget, agentType: null, unpricedModel: null));
+            work.Execute(SpendAlerts.Exceeded(budget, agentType: null, unpricedModel: null));
         else if (budget.HasReached(80))
-            work.Execute(alerts.Warning(budget));
+            work.Execute(SpendAlerts.Warning(budget));
     }
 
     /// <summary>Reads the parent of each run whose total includes one of the calls.</summary>
-    private async Task<Dictionary<Guid, Guid>> ParentsAsync(
+    private static async Task<Dictionary<Guid, Guid>> ParentsAsync(
         IUnitOfWork work,
         IEnumerable<Call> calls,
         CancellationToken cancellationToken
     ) =>
         (
             await work.QueryAsync(
-                new Statement(
-                    $"""
-                    WITH RECURSIVE above (run_id, origin_run_id) AS (
-                      SELECT run_id, origin_run_id FROM {sql.Table("run_chain")} WHERE {sql.AnyOf("run_id", "@runs")}
-                        AND kind <> 'detached'
-                      UNION SELECT c.run_id, c.origin_run_id FROM above JOIN {sql.Table("run_chain")} c ON c.run_id = above.origin_run_id
-                        AND c.kind <> 'detached')
-                    SELECT run_id, origin_run_id FROM above
-                    """,
-                    ("runs", calls.Select(call => call.RunId).Distinct().ToArray(), ColumnKind.Uuid)
-                ),
-                row => KeyValuePair.Create(sql.ReadGuid(row, 0), sql.ReadGuid(row, 1)),
+                $"""
+                WITH RECURSIVE above (run_id, origin_run_id) AS (
+                  SELECT run_id, origin_run_id FROM coordination.run_chain
+                    WHERE run_id {calls.Select(call => call.RunId).Distinct():in} AND kind <> 'detached'
+                  UNION SELECT c.run_id, c.origin_run_id FROM above JOIN coordination.run_chain c ON c.run_id = above.origin_run_id
+                    AND c.kind <> 'detached')
+                SELECT run_id, origin_run_id FROM above
+                """,
+                row => KeyValuePair.Create(row.Id("run_id"), row.Id("origin_run_id")),
                 cancellationToken
             )
         ).ToDictionary();
@@ -167,93 +153,89 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
                 (sum.MicroUsd > SpendAlerts.ExpensiveChain.Usd || sum.Tokens > SpendAlerts.ExpensiveChain.Tokens)
                 && chain.Last().At > now.AddDays(-1)
             )
-                work.Execute(alerts.Expensive(chain.Key, chain.Last().Axes.AgentType, sum));
+                work.Execute(SpendAlerts.Expensive(chain.Key, chain.Last().Axes.AgentType, sum));
         }
     }
 
     /// <summary>Reads the settled cost of chains.</summary>
-    public async Task<Dictionary<Guid, Spend>> ChainsAsync(IUnitOfWork work, Guid[] chains, CancellationToken cancellationToken) =>
+    public static async Task<Dictionary<Guid, Spend>> ChainsAsync(IUnitOfWork work, Guid[] chains, CancellationToken cancellationToken) =>
         (
             await work.QueryAsync(
-                new Statement(
-                    $"SELECT run_id, {Sums} FROM {sql.Table("run_cost")} WHERE {sql.AnyOf("run_id", "@runs")} AND scope = 'chain'",
-                    ("runs", chains, ColumnKind.Uuid)
-                ),
+                $"SELECT run_id, {Sums} FROM coordination.run_cost WHERE run_id {chains:in} AND scope = 'chain'",
                 row =>
                     KeyValuePair.Create(
-                        sql.ReadGuid(row, 0),
-                        new Spend(row.GetInt64(1), row.GetInt64(2), row.GetInt64(3), row.GetInt64(4), row.GetInt64(5))
+                        row.Id("run_id"),
+                        new Spend(
+                            row.Long("usd"),
+                            row.Long("tokens"),
+                            row.Long("calls"),
+                            row.Long("unknown_calls"),
+                            row.Long("estimated_calls")
+                        )
                     ),
                 cancellationToken
             )
         ).ToDictionary();
 
-    private ValueTask<IReadOnlyList<string>> ExistingAsync(IUnitOfWork work, string[] ids, CancellationToken cancellationToken) =>
-        work.QueryAsync(
-            new Statement($"SELECT id FROM {sql.Table("budget")} WHERE {sql.AnyOf("id", "@ids")}", ("ids", ids, ColumnKind.Text)),
-            row => row.GetString(0),
-            cancellationToken
-        );
+    private static ValueTask<IReadOnlyList<string>> ExistingAsync(IUnitOfWork work, string[] ids, CancellationToken cancellationToken) =>
+        work.QueryAsync($"SELECT id FROM coordination.budget WHERE id {ids:in}", row => row.Text("id"), cancellationToken);
 
-    private async Task<IReadOnlyList<Call>> ReadAsync(
+    private static async Task<IReadOnlyList<Call>> ReadAsync(
         IUnitOfWork work,
         long after,
         IEnumerable<Team> known,
         CancellationToken cancellationToken
     )
     {
-        // A ballot that no run has opened has a requester of its own.
-        var ballot = await tables.HasAsync(work, "ballot", cancellationToken);
-        string OfBallot(string column) => ballot ? $"(SELECT b.{column} FROM {sql.Table("ballot")} b WHERE b.ballot_id = s.run_id), " : "";
+        var isRunning = Sql.Of(dialect => Attempts.IsRunning(dialect, "s"));
+        // A ballot that no run has opened has a tenant and a requester of its own.
+        Sql ballot = $"coordination.ballot b WHERE b.ballot_id = s.run_id";
         return await work.QueryAsync(
-            new Statement(
-                $"""
-                WITH due AS MATERIALIZED (
-                  SELECT * FROM {sql.Table("spend")} s WHERE NOT settled AND id > @after
-                    AND (state IN ('ended', 'void') OR NOT {Attempts.IsRunning(sql, "s")})
-                  ORDER BY id LIMIT {Batch} {sql.ForUpdateSkipLocked}),
-                typed AS MATERIALIZED (
-                  SELECT due.*, COALESCE(agent_type,
-                    (SELECT v.agent_type FROM {sql.Table("coord_v1_steps")} v WHERE v.run_id = due.run_id AND v.step_id = due.step_id),
-                    CASE WHEN step_id LIKE 'vote-_~%' THEN substr(step_id, 8) END, 'unknown') AS type FROM due)
-                SELECT s.id, s.run_id, s.at, s.state, s.type, s.model, s.budgets, s.charged_usd, s.charged_tokens, s.usd, s.tokens, COALESCE(c.chain_id, s.run_id),
-                  r.budgets, COALESCE(s.tenant, r.tenant, {OfBallot("tenant")}'unknown'),
-                    COALESCE(c.requester, r.requester, {OfBallot("requester")}''), COALESCE(t.owner, ''), s.accuracy
-                FROM typed s LEFT JOIN {sql.Table("run_chain")} c ON c.run_id = s.run_id
-                LEFT JOIN {sql.Table("run")} r ON r.run_id = CASE WHEN c.kind = 'ballot' THEN c.origin_run_id
-                  WHEN s.step_id NOT LIKE '%~%' THEN s.run_id END
-                LEFT JOIN {sql.Table("agent_type")} t ON t.agent_type = s.type
-                ORDER BY s.id
-                """,
-                ("after", after, ColumnKind.Int64)
-            ),
-            row =>
-            {
-                long? Number(int column) => row.IsDBNull(column) ? null : row.GetInt64(column);
-                string? Words(int column) => row.IsDBNull(column) ? null : row.GetString(column);
-                var (at, type, chargedTo) = (sql.ReadTime(row, 2), row.GetString(4), BudgetRules.Split(Words(6)));
-                var team = known.FirstOrDefault(one => one.Types.Contains(type, StringComparer.Ordinal))?.Name;
-                return new Call(
-                    row.GetInt64(0),
-                    sql.ReadGuid(row, 1),
-                    sql.ReadGuid(row, 11),
-                    at,
-                    new Axes(
-                        BudgetRules.PeriodAt(BudgetPeriod.Day, at).Start,
-                        row.GetString(13),
-                        team ?? "",
-                        type,
-                        row.GetString(15),
-                        row.GetString(14),
-                        Words(5) ?? "unknown"
-                    ),
-                    [.. BudgetRules.Covering(Words(12), type, team), .. chargedTo],
-                    chargedTo,
-                    new Amount(Number(7) ?? 0, Number(8) ?? 0),
-                    row.GetString(3) is "charged" or "void" ? Spend.None : SpendOf(new Row(sql, row))
-                );
-            },
+            $"""
+            WITH due AS MATERIALIZED (
+              SELECT * FROM coordination.spend s WHERE NOT settled AND id > {after} AND (state IN ('ended', 'void') OR NOT {isRunning})
+              ORDER BY id LIMIT {Batch:literal} {Sql.ForUpdateSkipLocked}),
+            typed AS MATERIALIZED (
+              SELECT due.*, COALESCE(agent_type,
+                (SELECT v.agent_type FROM coordination.coord_v1_steps v WHERE v.run_id = due.run_id AND v.step_id = due.step_id),
+                CASE WHEN step_id LIKE 'vote-_~%' THEN substr(step_id, 8) END, 'unknown') AS type FROM due)
+            SELECT s.id, s.run_id, s.at, s.state, s.type, s.model, s.budgets AS charged_to, s.charged_usd, s.charged_tokens, s.usd, s.tokens,
+              s.accuracy, COALESCE(c.chain_id, s.run_id) AS chain_id, r.budgets AS run_budgets, COALESCE(t.owner, '') AS owner,
+              COALESCE(s.tenant, r.tenant, (SELECT b.tenant FROM {ballot}), 'unknown') AS tenant,
+              COALESCE(c.requester, r.requester, (SELECT b.requester FROM {ballot}), '') AS requester
+            FROM typed s LEFT JOIN coordination.run_chain c ON c.run_id = s.run_id
+            LEFT JOIN coordination.run r ON r.run_id = CASE WHEN c.kind = 'ballot' THEN c.origin_run_id
+              WHEN s.step_id NOT LIKE '%~%' THEN s.run_id END
+            LEFT JOIN coordination.agent_type t ON t.agent_type = s.type
+            ORDER BY s.id
+            """,
+            row => ReadCall(row, known),
             cancellationToken
+        );
+    }
+
+    private static Call ReadCall(Row row, IEnumerable<Team> known)
+    {
+        var (at, type, chargedTo) = (row.Time("at"), row.Text("type"), BudgetRules.Split(row.TextOrNull("charged_to")));
+        var team = known.FirstOrDefault(one => one.Types.Contains(type, StringComparer.Ordinal))?.Name;
+        return new Call(
+            row.Long("id"),
+            row.Id("run_id"),
+            row.Id("chain_id"),
+            at,
+            new Axes(
+                BudgetRules.PeriodAt(BudgetPeriod.Day, at).Start,
+                row.Text("tenant"),
+                team ?? "",
+                type,
+                row.Text("owner"),
+                row.Text("requester"),
+                row.TextOrNull("model") ?? "unknown"
+            ),
+            [.. BudgetRules.Covering(row.TextOrNull("run_budgets"), type, team), .. chargedTo],
+            chargedTo,
+            new Amount(row.LongOrNull("charged_usd") ?? 0, row.LongOrNull("charged_tokens") ?? 0),
+            row.Text("state") is "charged" or "void" ? Spend.None : SpendOf(row)
         );
     }
 
@@ -270,50 +252,27 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
         );
     }
 
-    private Statement AddToDay(Axes axes, Spend spend) =>
-        new(
-            $"""
-            INSERT INTO {sql.Table("spend_day")} AS sums (day, tenant, team, agent_type, owner, requester, model, {Sums})
-            VALUES (@day, @tenant, @team, @agent, @owner, @requester, @model, @usd, @tokens, @calls, @unknown, @estimated)
+    private static Sql AddToDay(Axes axes, Spend spend) =>
+        $"""
+            INSERT INTO coordination.spend_day AS sums (day, tenant, team, agent_type, owner, requester, model, {Sums})
+            VALUES ({axes.Day}, {axes.Tenant}, {axes.Team}, {axes.AgentType}, {axes.Owner}, {axes.Requester}, {axes.Model}, {Values(spend)})
             ON CONFLICT (day, tenant, team, agent_type, owner, requester, model) DO UPDATE SET {Added}
-            """,
-            [
-                ("day", axes.Day, ColumnKind.Time),
-                ("tenant", axes.Tenant, ColumnKind.Text),
-                ("team", axes.Team, ColumnKind.Text),
-                ("agent", axes.AgentType, ColumnKind.Text),
-                ("owner", axes.Owner, ColumnKind.Text),
-                ("requester", axes.Requester, ColumnKind.Text),
-                ("model", axes.Model, ColumnKind.Text),
-                .. Values(spend),
-            ]
-        );
+            """;
 
-    private Statement AddToRun(Guid runId, string scope, Spend spend) =>
-        new(
-            $"""
-            INSERT INTO {sql.Table("run_cost")} AS sums (run_id, scope, {Sums}, changed_at) VALUES (@run, @scope, @usd, @tokens, @calls,
-              @unknown, @estimated, {sql.Now})
+    private Statement AddToRun(Guid runId, string scope, Spend spend)
+    {
+        Sql add = $"""
+            INSERT INTO coordination.run_cost AS sums (run_id, scope, {Sums}, changed_at)
+            VALUES ({runId}, {scope}, {Values(spend)}, {Sql.Now})
             ON CONFLICT (run_id, scope) DO UPDATE SET {Added}, changed_at = excluded.changed_at
-            """,
-            [("run", runId, ColumnKind.Uuid), ("scope", scope, ColumnKind.Text), .. Values(spend)]
-        )
-        {
-            IsAppended = true,
-        };
+            """;
+        return add.For(units.Dialect) with { IsAppended = true };
+    }
 
-    private static readonly string Added = string.Join(", ", Sums.Split(", ").Select(sum => $"{sum} = sums.{sum} + excluded.{sum}"));
+    private static Sql Values(Spend spend) =>
+        $"{spend.MicroUsd}, {spend.Tokens}, {spend.Calls}, {spend.UnknownCalls}, {spend.EstimatedCalls}";
 
-    private static StatementParameter[] Values(Spend spend) =>
-        [
-            ("usd", spend.MicroUsd, ColumnKind.Int64),
-            ("tokens", spend.Tokens, ColumnKind.Int64),
-            ("calls", spend.Calls, ColumnKind.Int64),
-            ("unknown", spend.UnknownCalls, ColumnKind.Int64),
-            ("estimated", spend.EstimatedCalls, ColumnKind.Int64),
-        ];
-
-    private static StatementParameter Ids(IEnumerable<Call> calls) => ("ids", calls.Select(call => call.Id).ToArray(), ColumnKind.Int64);
+    private static IEnumerable<long> Ids(IEnumerable<Call> calls) => calls.Select(call => call.Id);
 
     private static Spend Sum(IEnumerable<Call> calls) => calls.Aggregate(Spend.None, (sum, call) => sum.Plus(call.Spend));
 

@@ -33,15 +33,16 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
             $"{Backlog.Pick(sql)} UPDATE {table} SET sent_at = {sql.Now} WHERE token IN (SELECT token FROM available) RETURNING token, {Backlog.Returning}";
 
     /// <summary>
-    /// A condition that locks the row of the run <c>@run</c>. A decision takes it before the locks that runs share, so that it holds none of them while its run is blocked.
+    /// A condition that locks the row of a run. A decision takes it before the locks that runs share, so that it holds none of them while its run is blocked.
     /// </summary>
-    private string LockRun => $"(SELECT count(*) FROM (SELECT 1 FROM {sql.Table("run")} WHERE run_id = @run {sql.ForUpdate}) AS own) >= 0";
+    private static Sql LockRun(Guid runId) =>
+        $"(SELECT count(*) FROM (SELECT 1 FROM coordination.run WHERE run_id = {runId} {Sql.ForUpdate}) AS own) >= 0";
 
     /// <summary>Reads the agent types that have held commands.</summary>
     public Task<IReadOnlyList<string>> HeldTypesAsync(CancellationToken cancellationToken) =>
         units.QueryAsync(
-            new Statement($"SELECT DISTINCT agent_type FROM {table} WHERE sent_at IS NULL"),
-            row => row.GetString(0),
+            $"SELECT DISTINCT agent_type FROM coordination.agent_order WHERE sent_at IS NULL",
+            row => row.Text("agent_type"),
             cancellationToken
         );
 
@@ -61,16 +62,14 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
     /// <summary>Releases all held commands of a type that turned out to use the library, whose workers store the commands they cannot start.</summary>
     public async ValueTask ReleaseAsync(IUnitOfWork work, string agentType, CancellationToken cancellationToken)
     {
-        var lockMessage = LockWaits.TryLock(sql, $"{sql.Table("outbox")} o WHERE o.token = held.token");
-        var all = new Statement(
-            $"""
-            UPDATE {table} SET sent_at = {sql.Now} WHERE token IN (
-              SELECT token FROM {table} held WHERE agent_type = @type AND sent_at IS NULL AND {lockMessage} {sql.ForUpdateSkipLocked})
+        var lockMessage = Sql.Raw(LockWaits.TryLock(sql, $"{sql.Table("outbox")} o WHERE o.token = held.token"));
+        Sql all = $"""
+            UPDATE coordination.agent_order SET sent_at = {Sql.Now} WHERE token IN (
+              SELECT token FROM coordination.agent_order held
+              WHERE agent_type = {agentType} AND sent_at IS NULL AND {lockMessage} {Sql.ForUpdateSkipLocked})
             RETURNING token
-            """,
-            ("type", agentType, ColumnKind.Text)
-        );
-        Send(work, await work.QueryAsync(all, row => sql.ReadGuid(row, 0), cancellationToken));
+            """;
+        Send(work, await work.QueryAsync(all, row => row.Id("token"), cancellationToken));
     }
 
     /// <summary>Sends a command now, or holds it until the window has capacity.</summary>
@@ -120,11 +119,8 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
     public async ValueTask<AttemptPoll> PollAsync(IUnitOfWork work, AttemptKey attempt, CancellationToken cancellationToken)
     {
         var found = await work.QueryAsync(
-            new Statement($"SELECT sent_at, time_ms FROM {table} WHERE token = @token", ("token", TokenOf(attempt), ColumnKind.Uuid)),
-            row => new AttemptPoll(AttemptState.Held)
-            {
-                Until = row.IsDBNull(0) ? null : sql.ReadTime(row, 0).AddMilliseconds(row.GetInt64(1)),
-            },
+            $"SELECT sent_at, time_ms FROM coordination.agent_order WHERE token = {TokenOf(attempt)}",
+            row => new AttemptPoll(AttemptState.Held) { Until = row.TimeOrNull("sent_at")?.AddMilliseconds(row.Long("time_ms")) },
             cancellationToken
         );
         if (found is not [var poll, ..])
@@ -136,12 +132,12 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
     }
 
     /// <summary>Withdraws a held command. Returns false if it was already sent.</summary>
-    public async ValueTask<bool> WithdrawAsync(IUnitOfWork work, AttemptKey attempt, CancellationToken cancellationToken)
+    public static async ValueTask<bool> WithdrawAsync(IUnitOfWork work, AttemptKey attempt, CancellationToken cancellationToken)
     {
         var token = TokenOf(attempt);
         var removed = await work.QueryAsync(
-            new Statement($"DELETE FROM {table} WHERE token = @token AND sent_at IS NULL RETURNING 1", ("token", token, ColumnKind.Uuid)),
-            row => row.GetInt32(0),
+            $"DELETE FROM coordination.agent_order WHERE token = {token} AND sent_at IS NULL RETURNING 1",
+            _ => true,
             cancellationToken
         );
         if (removed.Count > 0)
@@ -153,12 +149,11 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
     public async ValueTask OverAsync(IUnitOfWork work, AttemptKey attempt, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var took = await work.QueryAsync(
-            new Statement(
-                $"DELETE FROM {table} WHERE token = @token AND sent_at IS NOT NULL AND {LockRun} RETURNING sent_at, time_ms",
-                ("run", attempt.RunId, ColumnKind.Uuid),
-                ("token", TokenOf(attempt), ColumnKind.Uuid)
-            ),
-            row => (now - sql.ReadTime(row, 0)).TotalMilliseconds / Math.Max(1, row.GetInt64(1)),
+            $"""
+            DELETE FROM coordination.agent_order WHERE token = {TokenOf(attempt)} AND sent_at IS NOT NULL AND {LockRun(attempt.RunId)}
+            RETURNING sent_at, time_ms
+            """,
+            row => (now - row.Time("sent_at")).TotalMilliseconds / Math.Max(1, row.Long("time_ms")),
             cancellationToken
         );
         if (took is not [var part, ..])
@@ -176,7 +171,7 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
     private async ValueTask NextAsync(IUnitOfWork work, string agentType, int room, CancellationToken cancellationToken)
     {
         if (room > 0)
-            Send(work, await turns.PickAsync(work, agentType, room, (LetGo, []), row => sql.ReadGuid(row, 0), cancellationToken));
+            Send(work, await turns.PickAsync(work, agentType, room, (LetGo, []), sql.ByName(row => row.Id("token")), cancellationToken));
     }
 
     private static void Send(IUnitOfWork work, IEnumerable<Guid> tokens)
@@ -191,15 +186,11 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
         return Width(attempt.AgentType) - inFlight;
     }
 
-    private async ValueTask<int> InFlightAsync(IUnitOfWork work, string agentType, Guid runId, CancellationToken cancellationToken)
+    private static async ValueTask<int> InFlightAsync(IUnitOfWork work, string agentType, Guid runId, CancellationToken cancellationToken)
     {
         var sent = await work.QueryAsync(
-            new Statement(
-                $"SELECT count(*) FROM {table} WHERE agent_type = @type AND sent_at IS NOT NULL AND {LockRun}",
-                ("run", runId, ColumnKind.Uuid),
-                ("type", agentType, ColumnKind.Text)
-            ),
-            row => row.GetInt64(0),
+            $"SELECT count(*) AS sent FROM coordination.agent_order WHERE agent_type = {agentType} AND sent_at IS NOT NULL AND {LockRun(runId)}",
+            row => row.Long("sent"),
             cancellationToken
         );
         return (int)sent[0];

@@ -75,7 +75,7 @@ public sealed class BallotDriver
         var domain = check.DomainOf(message);
         var judged = domain is null
             ? new Dictionary<string, Competence>(0)
-            : await store.CompetenceAsync(work, cause.Tenant, domain, context.CancellationToken);
+            : await BallotStore.CompetenceAsync(work, cause.Tenant, domain, context.CancellationToken);
         var (opening, problems) = check.Check(message, judged, now);
         if (
             opening is not null

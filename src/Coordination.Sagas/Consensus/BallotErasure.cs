@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Data.Common;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Coordination.Persistence;
@@ -9,11 +8,13 @@ namespace Coordination.Sagas.Consensus;
 /// <summary>Erases the content of a stored ballot, inside the transaction that has queued the ballot's unsealed row in <c>erasure</c>.</summary>
 internal static class BallotErasure
 {
+    public static Sql Lock(IReadOnlyList<Guid> ids) =>
+        $"SELECT 1 FROM coordination.ballot WHERE ballot_id {ids:in} ORDER BY ballot_id {Sql.ForUpdate}";
+
     /// <summary>Verifies the ballot, rewrites it and stores the verdict. Returns the fault that verification found, without content, or null.</summary>
     /// <exception cref="GuardFailedException">The ballot is undecided, because it was opened after the caller's check.</exception>
     public static async Task<string?> EraseAsync(IUnitOfWork work, Guid ballotId, CancellationToken cancellationToken)
     {
-        var sql = work.Dialect;
         await LockIdAsync(work, ballotId, cancellationToken);
         var row = await LockRowAsync(work, ballotId, cancellationToken);
         if (row is { Status: nameof(BallotStatus.Voting) or nameof(BallotStatus.People) })
@@ -25,24 +26,22 @@ internal static class BallotErasure
         else if (lines.Count > 0)
             verdict = Rewrite(work, new BallotSaga { CorrelationId = ballotId }, lines, "the ballot's row was missing.");
         work.Execute(
-            new Statement(
-                $$"""
-                UPDATE {{sql.Table("ballot_rejection")}}
-                SET problems = '[{"code":"' || reason || '","path":"ballot","message":"{{Erased.Text}}"}]'
-                WHERE ballot_id = @ballot
-                """,
-                Id(ballotId)
-            )
+            $$"""
+            UPDATE coordination.ballot_rejection
+            SET problems = '[{"code":"' || reason || '","path":"ballot","message":"{{Sql.Raw(Erased.Text)}}"}]'
+            WHERE ballot_id = {{ballotId}}
+            """
         );
-        work.Execute(
-            new Statement(
-                $"UPDATE {sql.Table("erasure")} SET ballot_verdict = @verdict WHERE id = @ballot",
-                Id(ballotId),
-                ("verdict", verdict.ToText(), ColumnKind.Text)
-            )
-        );
+        work.Execute($"UPDATE coordination.erasure SET ballot_verdict = {verdict.ToText()} WHERE id = {ballotId}");
         return verdict.Fault;
     }
+
+    /// <summary>Clears the problems of the ballots that were rejected before a time.</summary>
+    public static Task EraseRejectionsAsync(IUnitOfWorkFactory units, DateTimeOffset before, CancellationToken cancellationToken) =>
+        units.ExecuteAsync(
+            $"UPDATE coordination.ballot_rejection SET problems = '[]' WHERE at < {before} AND problems <> '[]'",
+            cancellationToken
+        );
 
     /// <summary>Whether a ballot that has no row, or its run, was erased. It waits for an erasure of the ballot that is in progress.</summary>
     public static async Task<bool> ForbidsOpeningAsync(
@@ -54,20 +53,15 @@ internal static class BallotErasure
     )
     {
         await LockIdAsync(work, ballotId, cancellationToken);
-        var erased = new Statement(
-            $"SELECT 1 FROM {work.Dialect.Table("erasure")} WHERE id = @ballot OR (id = @run AND tenant = @tenant)",
-            Id(ballotId),
-            ("run", runId, ColumnKind.Uuid),
-            ("tenant", tenant, ColumnKind.Text)
-        );
+        Sql erased = $"SELECT 1 FROM coordination.erasure WHERE id = {ballotId} OR (id = {runId} AND tenant = {tenant})";
         return (await work.QueryAsync(erased, _ => true, cancellationToken)).Count > 0;
     }
 
     /// <summary>The query for the immutable decision, which <see cref="ReadDecision"/> reads.</summary>
-    public static Statement DecisionOf(SqlDialect sql, Guid ballotId) =>
-        new($"SELECT outcome, option, decided_by FROM {sql.Table("coord_v1_decisions")} WHERE ballot_id = @ballot", Id(ballotId));
+    public static Sql DecisionOf(Guid ballotId) =>
+        $"SELECT outcome, option, decided_by FROM coordination.coord_v1_decisions WHERE ballot_id = {ballotId}";
 
-    public static RecordedDecision ReadDecision(DbDataReader row) => new(row.GetString(0), Text(row, 1), row.GetString(2), []);
+    public static RecordedDecision ReadDecision(Row row) => new(row.Text("outcome"), row.TextOrNull("option"), row.Text("decided_by"), []);
 
     private static async Task<string?> FaultAsync(
         IUnitOfWork work,
@@ -80,7 +74,7 @@ internal static class BallotErasure
         if (BallotAudit.Faults([.. lines.Select(line => (line.Line, line.Hash))], row.RecordHash) is [var fault, ..])
             return fault.Split(':', 2) is [var place, _] ? $"{place} did not pass verification." : fault;
         var record = lines.Select(line => BallotRecord.Parse(line.Line)).ToList();
-        var stored = await work.QueryAsync(DecisionOf(work.Dialect, row.CorrelationId), ReadDecision, cancellationToken);
+        var stored = await work.QueryAsync(DecisionOf(row.CorrelationId), ReadDecision, cancellationToken);
         return BallotAudit.DecisionFault(record, stored.SingleOrDefault())
             ?? BallotAudit.DecisionFault(record, new RecordedDecision(row.Outcome ?? "", row.Option, row.DecidedBy ?? "", []));
     }
@@ -100,28 +94,20 @@ internal static class BallotErasure
         {
             var (text, hash) = erased.Lines[i];
             work.Execute(
-                new Statement(
-                    $"UPDATE {work.Dialect.Table("ballot_record")} SET line = @line, hash = @hash WHERE ballot_id = @ballot AND seq = @seq",
-                    Id(row.CorrelationId),
-                    ("seq", line.Seq, ColumnKind.Int32),
-                    ("line", text, ColumnKind.Text),
-                    ("hash", hash, ColumnKind.Text)
-                )
+                $"UPDATE coordination.ballot_record SET line = {text}, hash = {hash} WHERE ballot_id = {row.CorrelationId} AND seq = {line.Seq}"
             );
             if (line.Kind == BallotRecordKind.Decided)
                 verdict = verdict with { DecisionHashBefore = line.Hash, DecisionHashAfter = hash };
         }
+        var opening = JsonSerializer.Serialize(erased.State.Opening, BallotJson.Default.BallotOpening);
+        var progress = JsonSerializer.Serialize(erased.State, BallotJson.Default.BallotState);
         // The new version fails the commit of any message that has read the ballot before.
         work.Execute(
-            new Statement(
-                $"UPDATE {work.Dialect.Table("ballot")} SET version = version + 1, requester = @erased, question = @erased, opening = @opening, "
-                    + "progress = @progress, record_hash = @hash WHERE ballot_id = @ballot",
-                Id(row.CorrelationId),
-                ("erased", Erased.Text, ColumnKind.Text),
-                ("opening", JsonSerializer.Serialize(erased.State.Opening, BallotJson.Default.BallotOpening), ColumnKind.Text),
-                ("progress", JsonSerializer.Serialize(erased.State, BallotJson.Default.BallotState), ColumnKind.Text),
-                ("hash", erased.State.RecordHash, ColumnKind.Text)
-            )
+            $"""
+            UPDATE coordination.ballot SET version = version + 1, requester = {Erased.Text}, question = {Erased.Text}, opening = {opening},
+              progress = {progress}, record_hash = {erased.State.RecordHash}
+            WHERE ballot_id = {row.CorrelationId}
+            """
         );
         return verdict;
     }
@@ -135,25 +121,23 @@ internal static class BallotErasure
 
     private static async Task<BallotSaga?> LockRowAsync(IUnitOfWork work, Guid ballotId, CancellationToken cancellationToken)
     {
-        var sql = work.Dialect;
         var rows = await work.QueryAsync(
-            new Statement(
-                "SELECT status, opening, record_hash, round, outcome, option, decided_by, opened_at, decided_at "
-                    + $"FROM {sql.Table("ballot")} WHERE ballot_id = @ballot {sql.ForUpdate}",
-                Id(ballotId)
-            ),
+            $"""
+            SELECT status, opening, record_hash, round, outcome, option, decided_by, opened_at, decided_at
+            FROM coordination.ballot WHERE ballot_id = {ballotId} {Sql.ForUpdate}
+            """,
             row => new BallotSaga
             {
                 CorrelationId = ballotId,
-                Status = row.GetString(0),
-                Opening = row.GetString(1),
-                RecordHash = row.GetString(2),
-                Round = row.GetInt32(3),
-                Outcome = Text(row, 4),
-                Option = Text(row, 5),
-                DecidedBy = Text(row, 6),
-                OpenedAt = sql.ReadTime(row, 7),
-                DecidedAt = row.IsDBNull(8) ? null : sql.ReadTime(row, 8),
+                Status = row.Text("status"),
+                Opening = row.Text("opening"),
+                RecordHash = row.Text("record_hash"),
+                Round = row.Int("round"),
+                Outcome = row.TextOrNull("outcome"),
+                Option = row.TextOrNull("option"),
+                DecidedBy = row.TextOrNull("decided_by"),
+                OpenedAt = row.Time("opened_at"),
+                DecidedAt = row.TimeOrNull("decided_at"),
             },
             cancellationToken
         );
@@ -166,22 +150,15 @@ internal static class BallotErasure
         CancellationToken cancellationToken
     ) =>
         work.QueryAsync(
-            new Statement(
-                $"SELECT seq, at, kind, line, hash FROM {work.Dialect.Table("ballot_record")} WHERE ballot_id = @ballot ORDER BY seq",
-                Id(ballotId)
-            ),
+            $"SELECT seq, at, kind, line, hash FROM coordination.ballot_record WHERE ballot_id = {ballotId} ORDER BY seq",
             row => new BallotRecordRow
             {
-                Seq = row.GetInt32(0),
-                At = work.Dialect.ReadTime(row, 1),
-                Kind = row.GetString(2),
-                Line = row.GetString(3),
-                Hash = row.GetString(4),
+                Seq = row.Int("seq"),
+                At = row.Time("at"),
+                Kind = row.Text("kind"),
+                Line = row.Text("line"),
+                Hash = row.Text("hash"),
             },
             cancellationToken
         );
-
-    private static StatementParameter Id(Guid ballotId) => ("ballot", ballotId, ColumnKind.Uuid);
-
-    private static string? Text(DbDataReader row, int column) => row.IsDBNull(column) ? null : row.GetString(column);
 }

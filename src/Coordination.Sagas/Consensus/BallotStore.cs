@@ -18,15 +18,13 @@ internal sealed class BallotStore(SqlDialect sql)
     private readonly string refuse =
         $"INSERT INTO {sql.Table("ballot_rejection")} (message_id, ballot_id, tenant, at, reason, problems, opened_by) "
         + $"VALUES (@message, @ballot, @tenant, {sql.Now}, @reason, @problems, @team)";
-    private readonly string readCompetence =
-        $"SELECT voter, judged, correct, squared_error FROM {sql.Table("voter_competence")} WHERE tenant = @tenant AND domain = @domain";
     private readonly string judge =
         $"INSERT INTO {sql.Table("voter_competence")} AS known (tenant, voter, domain, judged, correct, squared_error) "
         + "VALUES (@tenant, @voter, @domain, 1, @correct, @error) ON CONFLICT (tenant, voter, domain) DO UPDATE SET "
         + "judged = known.judged + 1, correct = known.correct + excluded.correct, squared_error = known.squared_error + excluded.squared_error";
 
     /// <summary>What is known of voters in a domain.</summary>
-    public async ValueTask<IReadOnlyDictionary<string, Competence>> CompetenceAsync(
+    public static async ValueTask<IReadOnlyDictionary<string, Competence>> CompetenceAsync(
         IUnitOfWork work,
         string tenant,
         string domain,
@@ -34,8 +32,8 @@ internal sealed class BallotStore(SqlDialect sql)
     )
     {
         var rows = await work.QueryAsync(
-            new Statement(readCompetence, ("tenant", tenant, ColumnKind.Text), ("domain", domain, ColumnKind.Text)),
-            row => (Voter: row.GetString(0), Competence: new Competence(row.GetInt32(1), row.GetInt32(2), row.GetDouble(3))),
+            $"SELECT voter, judged, correct, squared_error FROM coordination.voter_competence WHERE tenant = {tenant} AND domain = {domain}",
+            row => (Voter: row.Text("voter"), Competence: new Competence(row.Int("judged"), row.Int("correct"), row.Real("squared_error"))),
             cancellationToken
         );
         return rows.ToDictionary(row => row.Voter, row => row.Competence, StringComparer.Ordinal);

@@ -1,4 +1,5 @@
 using Coordination.Persistence;
+using Coordination.Sagas.Consensus;
 using Coordination.Sagas.Runs;
 using Microsoft.Extensions.Logging;
 
@@ -43,21 +44,9 @@ internal sealed partial class ContentRetention(
             erasedUntil.Clear();
         var erased = 0;
         foreach (var source in Sources)
-        {
-            if (await ExistsAsync(source.Table, cancellationToken))
-                erased += await SweepAsync(source, before, cancellationToken);
-        }
-        foreach (var table in new[] { "run_rejection", "ballot_rejection" })
-        {
-            if (await ExistsAsync(table, cancellationToken))
-                await units.ExecuteAsync(
-                    $"""
-                    UPDATE coordination.{Sql.Raw(table)} SET problems = '[]'
-                    WHERE at < {before} AND problems <> '[]'
-                    """,
-                    cancellationToken
-                );
-        }
+            erased += await SweepAsync(source, before, cancellationToken);
+        await RunErasure.EraseRejectionsAsync(units, before, cancellationToken);
+        await BallotErasure.EraseRejectionsAsync(units, before, cancellationToken);
         if (isFull)
         {
             await eraser.PurgeAsync(cancellationToken);
@@ -146,9 +135,6 @@ internal sealed partial class ContentRetention(
             LogFault(fault);
         return tree;
     }
-
-    private async Task<bool> ExistsAsync(string table, CancellationToken cancellationToken) =>
-        await units.QueryAsync(units.Dialect.TableExists(table), _ => 1, cancellationToken) is [_];
 
     [LoggerMessage(4190, LogLevel.Information, "The content of {Trees} run trees and ballots older than KeepContent was erased")]
     private partial void LogErased(int trees);

@@ -1,6 +1,7 @@
 using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
 using Coordination.Sagas.Runs;
+using Coordination.Sagas.Schema;
 
 namespace Coordination.Sagas.Erasure;
 
@@ -11,7 +12,6 @@ namespace Coordination.Sagas.Erasure;
 internal sealed class Eraser(IUnitOfWorkFactory units)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
-    private readonly OptionalTables tables = new(units.Dialect);
 
     /// <summary>
     /// Finds the tree of a run or ballot, and changes nothing. If the tree has just ended, this waits a moment for the delivery of its last
@@ -23,7 +23,7 @@ internal sealed class Eraser(IUnitOfWorkFactory units)
         {
             await using (var work = units.Create(alone: true))
             {
-                var tree = await new TreeReader(work, tables, cancellationToken).ReadAsync(id, withDetached);
+                var tree = await new TreeReader(work, cancellationToken).ReadAsync(id, withDetached);
                 if (!tree.IsSettling || waited >= ErasureRefusals.SettlingTime)
                     return tree;
             }
@@ -52,7 +52,7 @@ internal sealed class Eraser(IUnitOfWorkFactory units)
         CancellationToken cancellationToken
     )
     {
-        var tree = await new TreeReader(work, tables, cancellationToken).LockAsync(id, withDetached);
+        var tree = await new TreeReader(work, cancellationToken).LockAsync(id, withDetached);
         if (tree.Refusal is { } refusal)
             throw new GuardFailedException(refusal);
         if (tree.IsAlreadyErased)
@@ -69,10 +69,7 @@ internal sealed class Eraser(IUnitOfWorkFactory units)
             );
         }
         var faults = await EraseVerifiedAsync(work, tree, cancellationToken);
-        await RunErasure.EraseAsync(work, tree, cancellationToken);
-        await SpendErasure.EraseAsync(work, tree, await tables.HasAsync(work, "ballot", cancellationToken), cancellationToken);
-        if (await tables.HasAsync(work, "monitor_quote", cancellationToken))
-            await MonitorErasure.EraseAsync(work, tree, cancellationToken);
+        await EraseFeaturesAsync(work, tree, cancellationToken);
         work.Execute($"UPDATE coordination.erasure SET sealed = TRUE WHERE id {tree.Ids:in}");
         return tree with { Faults = faults };
     }
@@ -81,20 +78,41 @@ internal sealed class Eraser(IUnitOfWorkFactory units)
     public Task PurgeAsync(CancellationToken cancellationToken) =>
         (units as IPurgesFiles)?.PurgeAsync(cancellationToken) ?? Task.CompletedTask;
 
-    /// <summary>Verifies and erases the journals and ballots. Returns the faults that verification has found.</summary>
+    /// <summary>Verifies and erases the journals and ballots, and clears the claims. Returns the faults that verification has found.</summary>
     private async Task<List<string>> EraseVerifiedAsync(IUnitOfWork work, ErasureTree tree, CancellationToken cancellationToken)
     {
         List<string> faults = [];
-        foreach (var id in await tables.HasAsync(work, "effect_journal", cancellationToken) ? tree.Ids : [])
+        foreach (var id in tree.Ids)
         {
             if (await JournalErasure.EraseAsync(work, new JournalReader(units), id, cancellationToken) is { } fault)
                 faults.Add($"The journal of {id} was not intact before the erasure: {fault}.");
+            work.Execute(ErasedClaims.Clear(id));
         }
-        foreach (var id in await tables.HasAsync(work, "ballot", cancellationToken) ? tree.Ballots : [])
+        foreach (var id in tree.Ballots)
         {
             if (await BallotErasure.EraseAsync(work, id, cancellationToken) is { } fault)
                 faults.Add($"Ballot {id} was not intact before the erasure: {fault}");
         }
         return faults;
+    }
+
+    /// <summary>Has each of the other features erase its own tables. List a new feature that stores content here.</summary>
+    private static async Task EraseFeaturesAsync(IUnitOfWork work, ErasureTree tree, CancellationToken cancellationToken)
+    {
+        var ids = tree.Ids;
+        await RunErasure.EraseAsync(work, ids, cancellationToken);
+        await ConversationErasure.EraseAsync(work, tree.Runs, tree.Ballots, tree.Tenant, tree.RootId, cancellationToken);
+        RunErasure.DeleteStepRows(work, ids);
+        MessageErasure.Erase(work, ids);
+        LabelErasure.Erase(work, ids);
+        BodyErasure.Erase(work, ids);
+        TimerErasure.Erase(work, ids);
+        DeadLetterErasure.Erase(work, ids);
+        RunErasure.EraseRequests(work, ids);
+        StopErasure.Erase(work, ids);
+        FeedErasure.Erase(work, ids);
+        DeadLetterErasure.EraseByBody(work, tree.Ballots);
+        await SpendErasure.EraseAsync(work, tree.Runs, tree.Ballots, tree.Tenant, cancellationToken);
+        await MonitorErasure.EraseAsync(work, tree.Runs, tree.Ballots, tree.Tenant, cancellationToken);
     }
 }

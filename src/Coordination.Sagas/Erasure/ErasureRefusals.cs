@@ -1,4 +1,5 @@
 using Coordination.Persistence;
+using Coordination.Sagas.Runs;
 
 namespace Coordination.Sagas.Erasure;
 
@@ -9,25 +10,11 @@ internal static class ErasureRefusals
     public static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(5);
 
     /// <summary>Returns the tree with its first refusal, if it has one.</summary>
-    public static async Task<ErasureTree> CheckAsync(
-        IUnitOfWork work,
-        ErasureTree tree,
-        bool hasBallots,
-        bool hasJournals,
-        CancellationToken cancellationToken
-    )
+    public static async Task<ErasureTree> CheckAsync(IUnitOfWork work, ErasureTree tree, CancellationToken cancellationToken)
     {
         Sql these = $"{tree.Ids:in}";
         Sql upgrade = $"UNION ALL SELECT 0, 'upgrade', {tree.RootId}, '' FROM coordination.pending_upgrade";
-        Sql ballots =
-            $"UNION ALL SELECT 4, 'ballot', ballot_id, '' FROM coordination.ballot WHERE ballot_id {these} AND status <> 'Decided'";
         // Once retention has deleted its run, nobody can resolve an effect in doubt.
-        Sql workers = $"""
-            UNION ALL SELECT CASE status WHEN 'indoubt' THEN 1 ELSE 6 END, 'effect', run_id, effect_key FROM coordination.effect
-              WHERE run_id {these} AND class <> 'pure' AND status IN ('open', 'unknown', 'accepted', 'indoubt')
-                AND EXISTS (SELECT 1 FROM coordination.run r WHERE r.run_id = effect.run_id)
-            UNION ALL SELECT 5, 'claim', run_id, step_id FROM ({ErasedClaims.Running(tree.Ids)}) AS running
-            """;
         var found = await work.QueryAsync(
             $"""
             SELECT 2 AS rank, 'run' AS cause, run_id AS id, '' AS name FROM coordination.run WHERE run_id {these} AND ended_at IS NULL
@@ -36,9 +23,12 @@ internal static class ErasureRefusals
             UNION ALL SELECT 7, 'lock', run_id, '' FROM coordination.lock_request WHERE run_id {these}
             UNION ALL SELECT CASE WHEN created_at > {-SettlingTime:fromNow} THEN 9 ELSE 8 END, 'message', group_id, message_type
               FROM coordination.outbox WHERE group_id {these} AND (token IS NULL OR message_type = 'run.submit.v1')
-            {Sql.If(!work.Dialect.IsSqlite, upgrade)}
-            {Sql.If(hasBallots, ballots)}
-            {Sql.If(hasJournals, workers)}
+            {Sql.If(PendingUpgrade.IsRecorded(work.Dialect), upgrade)}
+            UNION ALL SELECT 4, 'ballot', ballot_id, '' FROM coordination.ballot WHERE ballot_id {these} AND status <> 'Decided'
+            UNION ALL SELECT CASE status WHEN 'indoubt' THEN 1 ELSE 6 END, 'effect', run_id, effect_key FROM coordination.effect
+              WHERE run_id {these} AND class <> 'pure' AND status IN ('open', 'unknown', 'accepted', 'indoubt')
+                AND EXISTS (SELECT 1 FROM coordination.run r WHERE r.run_id = effect.run_id)
+            UNION ALL SELECT 5, 'claim', run_id, step_id FROM ({ErasedClaims.Running(tree.Ids)}) AS running
             ORDER BY 1, 3 LIMIT 1
             """,
             row =>

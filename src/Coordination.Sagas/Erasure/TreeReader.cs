@@ -1,16 +1,21 @@
 using Coordination.Persistence;
+using Coordination.Sagas.Consensus;
 using Coordination.Sagas.Runs;
 
 namespace Coordination.Sagas.Erasure;
 
 /// <summary>Finds the <see cref="ErasureTree"/> of a run or ballot by following the links between runs in both directions.</summary>
-internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, CancellationToken cancellationToken)
+internal sealed class TreeReader(IUnitOfWork work, CancellationToken cancellationToken)
 {
     // Every statement of an erasure looks up a few ids. Plans that were made while the tables were small would scan them for each tree.
-    private static readonly Sql UseIndexes = $"""
-        SELECT set_config('enable_seqscan', 'off', TRUE), set_config('enable_hashjoin', 'off', TRUE), set_config('enable_mergejoin', 'off', TRUE),
-          set_config('jit', 'off', TRUE), set_config('plan_cache_mode', 'force_generic_plan', TRUE)
-        """;
+    private static readonly (string, string)[] UseIndexes =
+    [
+        ("enable_seqscan", "off"),
+        ("enable_hashjoin", "off"),
+        ("enable_mergejoin", "off"),
+        ("jit", "off"),
+        ("plan_cache_mode", "force_generic_plan"),
+    ];
 
     // Later answers repeat earlier turns, so all turns of a conversation belong to the tree of its first one.
     private static readonly Sql Turns = $"""
@@ -20,15 +25,12 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
 
     public async Task<ErasureTree> ReadAsync(Guid id, bool withDetached)
     {
-        if (!work.Dialect.IsSqlite)
-            await work.QueryAsync(UseIndexes, _ => 1, cancellationToken);
-        var hasBallots = await tables.HasAsync(work, "ballot", cancellationToken);
-        var hasJournals = await tables.HasAsync(work, "effect_journal", cancellationToken);
+        await work.SetLocalAsync(UseIndexes, cancellationToken);
         HashSet<Guid> ids = [id];
         HashSet<Link> links = [];
         for (List<Guid> next = [id]; next.Count > 0; )
         {
-            var found = await LinksAsync(next, hasBallots);
+            var found = await LinksAsync(next);
             links.UnionWith(found);
             next =
             [
@@ -39,7 +41,7 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
             ];
         }
 
-        var traces = await TracesAsync(ids, hasBallots, hasJournals);
+        var traces = await TracesAsync(ids);
         if (traces.Count == 0)
             traces = await work.QueryAsync(
                 UnacceptedSubmission.Where($"group_id = {id}"),
@@ -64,7 +66,7 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
             Detached = await UnerasedAsync([.. links.Select(link => link.Lower).Except(ids).Order()]),
             EndedAt = traces.Max(trace => trace.EndedAt),
         };
-        return tree.IsAlreadyErased ? tree : await ErasureRefusals.CheckAsync(work, tree, hasBallots, hasJournals, cancellationToken);
+        return tree.IsAlreadyErased ? tree : await ErasureRefusals.CheckAsync(work, tree, cancellationToken);
     }
 
     /// <summary>Reads the tree and, unless it is refused, locks it against hosts, workers and other erasures.</summary>
@@ -79,21 +81,12 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
         while (tree.Refusal is null && tree.Ids.Where(locked.Add).ToList() is [_, ..] ids)
         {
             await work.QueryAsync(exclusive, _ => 1, cancellationToken);
-            await LockAsync($"SELECT 1 FROM coordination.run WHERE run_id {ids:in} ORDER BY run_id FOR UPDATE");
-            await LockAsync($"SELECT 1 FROM coordination.conversation WHERE id IN ({RunErasure.ConversationsOf(ids)}) FOR UPDATE");
-            if (tree.Ballots.Count > 0 && await tables.HasAsync(work, "ballot", cancellationToken))
-                await LockAsync($"SELECT 1 FROM coordination.ballot WHERE ballot_id {ids:in} ORDER BY ballot_id FOR UPDATE");
-            if (await tables.HasAsync(work, "effect_journal", cancellationToken))
-                await LockAsync(ErasedClaims.Lock(ids));
-            // A reader of the feed writes this row before it copies a run's history.
-            await LockAsync(
-                $"""
-                INSERT INTO coordination.feed_run AS f (run_id, root_id, version, status, voting, copied, upto, due)
-                SELECT r.run_id, COALESCE(c.root_run_id, r.run_id), -1, lower(r.status), FALSE, 0, 0, FALSE
-                FROM coordination.run r LEFT JOIN coordination.run_child c ON c.run_id = r.run_id WHERE r.run_id {ids:in}
-                ON CONFLICT (run_id) DO UPDATE SET due = f.due RETURNING 1
-                """
-            );
+            await LockAsync(RunErasure.Lock(ids));
+            await LockAsync(ConversationErasure.Lock(ids));
+            if (tree.Ballots.Count > 0)
+                await LockAsync(BallotErasure.Lock(ids));
+            await LockAsync(ErasedClaims.Lock(ids));
+            await LockAsync(FeedErasure.Lock(ids));
             tree = await ReadAsync(id, withDetached);
         }
         return tree;
@@ -112,14 +105,9 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
     private async Task LockAsync(Sql query) => await work.QueryAsync(query, _ => 1, cancellationToken);
 
     /// <summary>Reads the links from and to the ids. A detached run does not lead back to its origin, which has none of its results.</summary>
-    private ValueTask<IReadOnlyList<Link>> LinksAsync(List<Guid> ids, bool hasBallots)
+    private ValueTask<IReadOnlyList<Link>> LinksAsync(List<Guid> ids)
     {
         Sql these = $"{ids:in}";
-        Sql ballots = $"""
-            UNION ALL SELECT b.run_id, b.ballot_id, 'ballot' FROM coordination.ballot b
-            WHERE (b.ballot_id {these} OR b.run_id {these}) AND b.run_id <> b.ballot_id AND b.tenant = COALESCE(
-              (SELECT r.tenant FROM coordination.run r WHERE r.run_id = b.run_id), CASE WHEN b.run_id {these} THEN b.tenant END)
-            """;
         return work.QueryAsync(
             $"""
             SELECT parent_run_id AS upper_id, run_id AS lower_id, 'child' AS kind FROM coordination.run_child WHERE run_id {these} OR parent_run_id {these}
@@ -130,7 +118,9 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
             UNION ALL SELECT f.run_id, t.run_id, 'turn' FROM {Turns} WHERE f.run_id {these}
             UNION ALL SELECT first_run_id, run_id, 'turn' FROM coordination.conversation_tombstone
               WHERE (run_id {these} OR first_run_id {these}) AND run_id <> first_run_id
-            {Sql.If(hasBallots, ballots)}
+            UNION ALL SELECT b.run_id, b.ballot_id, 'ballot' FROM coordination.ballot b
+            WHERE (b.ballot_id {these} OR b.run_id {these}) AND b.run_id <> b.ballot_id AND b.tenant = COALESCE(
+              (SELECT r.tenant FROM coordination.run r WHERE r.run_id = b.run_id), CASE WHEN b.run_id {these} THEN b.tenant END)
             """,
             row => new Link(row.Id("upper_id"), row.Id("lower_id"), row.Text("kind")),
             cancellationToken
@@ -138,19 +128,9 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
     }
 
     /// <summary>Reads what the database has under the ids. Labels, journals and ballots outlive their runs.</summary>
-    private ValueTask<IReadOnlyList<Trace>> TracesAsync(IEnumerable<Guid> ids, bool hasBallots, bool hasJournals)
+    private ValueTask<IReadOnlyList<Trace>> TracesAsync(IEnumerable<Guid> ids)
     {
         Sql these = $"{ids:in}";
-        Sql ballots = $"""
-            UNION ALL SELECT ballot_id, 'ballot', 2, tenant, decided_at FROM coordination.ballot WHERE ballot_id {these}
-            UNION ALL SELECT ballot_id, 'ballot', 4, tenant, NULL FROM coordination.ballot_rejection b WHERE ballot_id {these}
-              AND NOT EXISTS (SELECT 1 FROM coordination.run r WHERE r.run_id = b.ballot_id)
-            """;
-        Sql journals = $"""
-            UNION ALL SELECT run_id, 'effect', 3, min(tenant), NULL FROM coordination.effect WHERE run_id {these} GROUP BY run_id
-            UNION ALL SELECT run_id, 'journal', 3, NULL, max(at) FROM coordination.effect_journal j WHERE run_id {these}
-              AND NOT EXISTS (SELECT 1 FROM coordination.run r WHERE r.run_id = j.run_id) GROUP BY run_id
-            """;
         return work.QueryAsync(
             $"""
             SELECT run_id AS id, 'run' AS kind, 0 AS rank, tenant, ended_at FROM coordination.run WHERE run_id {these}
@@ -159,8 +139,12 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
             UNION ALL SELECT t.run_id, 'turn', 2, c.tenant, t.ended_at FROM coordination.conversation_turn t
               JOIN coordination.conversation c ON c.id = t.conversation_id WHERE t.run_id {these}
             UNION ALL SELECT run_id, 'rejection', 4, tenant, NULL FROM coordination.run_rejection WHERE run_id {these}
-            {Sql.If(hasBallots, ballots)}
-            {Sql.If(hasJournals, journals)}
+            UNION ALL SELECT ballot_id, 'ballot', 2, tenant, decided_at FROM coordination.ballot WHERE ballot_id {these}
+            UNION ALL SELECT ballot_id, 'ballot', 4, tenant, NULL FROM coordination.ballot_rejection b WHERE ballot_id {these}
+              AND NOT EXISTS (SELECT 1 FROM coordination.run r WHERE r.run_id = b.ballot_id)
+            UNION ALL SELECT run_id, 'effect', 3, min(tenant), NULL FROM coordination.effect WHERE run_id {these} GROUP BY run_id
+            UNION ALL SELECT run_id, 'journal', 3, NULL, max(at) FROM coordination.effect_journal j WHERE run_id {these}
+              AND NOT EXISTS (SELECT 1 FROM coordination.run r WHERE r.run_id = j.run_id) GROUP BY run_id
             """,
             row => new Trace(row.Id("id"), row.Text("kind"), row.Int("rank"), row.TextOrNull("tenant"), row.TimeOrNull("ended_at")),
             cancellationToken

@@ -101,6 +101,9 @@ internal abstract class LockStore
     public async ValueTask<long> NextAsync(IUnitOfWork work, CancellationToken cancellationToken) =>
         (await work.QueryAsync(NextToken, row => row.Long("value"), cancellationToken))[0];
 
+    /// <summary>Makes every later number greater than <paramref name="least"/>. Returns false if this login has no right to.</summary>
+    public abstract Task<bool> RaiseTokensAsync(IUnitOfWorkFactory units, long least, CancellationToken cancellationToken);
+
     /// <summary>
     /// Whether a holder keeps work waiting that could start without it. A waiter for the same agent type could not, so the queue keeps its order while that type's
     /// workers are unavailable. A waiter for several names counts, because it blocks their queues too.

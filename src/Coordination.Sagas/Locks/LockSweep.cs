@@ -20,9 +20,6 @@ internal sealed partial class LockSweep(
     private const int PassesPerRetention = 720;
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
 
-    private readonly SqlDialect sql = units.Dialect;
-    private readonly string table = units.Dialect.Table("lock_request");
-
     /// <summary>For each run that is due, the consecutive passes that have found it so.</summary>
     private Dictionary<Guid, int> due = [];
     private int passes;
@@ -76,10 +73,7 @@ internal sealed partial class LockSweep(
         await using var work = units.Create();
         if (hasExpired)
             work.Execute(
-                new Statement(
-                    sql.DeleteSome(table, $"granted_at IS NOT NULL AND closed_until <= (SELECT {sql.Now})"),
-                    ("limit", int.MaxValue, ColumnKind.Int32)
-                )
+                units.Dialect.DeleteSome("lock_request", $"granted_at IS NOT NULL AND closed_until <= (SELECT {Sql.Now})", int.MaxValue)
             );
         woken.ForEach(run => work.Send(LockWake.Of(envelopes, run.Id, run.Tenant)));
         await work.CommitAsync(cancellationToken);
@@ -88,11 +82,7 @@ internal sealed partial class LockSweep(
     /// <summary>Deletes the versions of shared records that were replaced before the retention period. A current version is never deleted.</summary>
     public async Task DeleteOldVersionsAsync(CancellationToken cancellationToken)
     {
-        var delete = new Statement(
-            sql.DeleteSome(sql.Table("shared_record"), $"replaced_at < (SELECT {sql.NowPlus("@keep")})"),
-            ("keep", -(long)keepVersions.TotalMilliseconds, ColumnKind.Int64),
-            ("limit", Batch, ColumnKind.Int32)
-        );
+        var delete = units.Dialect.DeleteSome("shared_record", $"replaced_at < (SELECT {-keepVersions:fromNow})", Batch);
         while (await units.ExecuteAsync(delete, cancellationToken) == Batch) { }
     }
 

@@ -7,6 +7,15 @@ internal sealed class PostgresLockStore : LockStore
 {
     protected override Sql NextToken => $"SELECT nextval('coordination.lock_token') AS value";
 
+    public override async Task<bool> RaiseTokensAsync(IUnitOfWorkFactory units, long least, CancellationToken cancellationToken)
+    {
+        Sql raise = $"""
+            SELECT setval('coordination.lock_token', greatest(nextval('coordination.lock_token'), {least}))
+            WHERE has_sequence_privilege('coordination.lock_token', 'UPDATE')
+            """;
+        return await units.QueryAsync(raise, _ => true, cancellationToken) is [_];
+    }
+
     protected override Sql Names(string[] names) => $"unnest({names}) AS n(wanted)";
 
     /// <summary>Every transaction takes the run's row first and then the names in sorted order. Only a later statement sees what it has waited for.</summary>

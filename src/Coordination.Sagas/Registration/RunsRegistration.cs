@@ -107,10 +107,7 @@ public static class RunsRegistration
             Wire.RegistryEndpoint,
             (context, endpoint) =>
             {
-                var registry = new AgentRegistry(
-                    context.GetRequiredService<IUnitOfWorkFactory>().Dialect,
-                    context.GetRequiredService<ILogger<AgentRegistry>>()
-                );
+                var registry = new AgentRegistry(context.GetRequiredService<ILogger<AgentRegistry>>());
                 endpoint.Consumer(() => registry);
             },
             concurrentMessageLimit: 1

@@ -1,5 +1,3 @@
-using System.Data.Common;
-using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 
@@ -26,27 +24,21 @@ internal sealed class KnownSchemas : IDisposable
     )
     {
         (this.local, this.policies, IsStrict) = (local.ToLookup(one => one.AgentType, StringComparer.Ordinal), policies, isStrict);
-        var (contracts, table) = (units.Dialect.Table("agent_contract"), units.Dialect.Table("contract_schema"));
-        var current = new Statement(
-            $"""
+        Sql current = $"""
             SELECT c.agent_type, c.contract, s.input_schema, s.output_schema
-            FROM {contracts} AS c LEFT JOIN {table} AS s ON s.agent_type = c.agent_type AND s.contract = c.contract
-            WHERE s.last_seen_at > {units.Dialect.NowPlus("@ago")}
-              OR NOT EXISTS (SELECT 1 FROM {table} AS n WHERE n.agent_type = s.agent_type AND n.contract = s.contract AND n.last_seen_at > s.last_seen_at)
-            """,
-            ("ago", -ContractStore.LiveForMs, ColumnKind.Int64)
-        );
+            FROM coordination.agent_contract AS c LEFT JOIN coordination.contract_schema AS s ON s.agent_type = c.agent_type AND s.contract = c.contract
+            WHERE s.last_seen_at > {-ContractStore.LiveFor:fromNow} OR NOT EXISTS (SELECT 1 FROM coordination.contract_schema AS n
+              WHERE n.agent_type = s.agent_type AND n.contract = s.contract AND n.last_seen_at > s.last_seen_at)
+            """;
         announced = new(
             time,
             Fresh,
             async token =>
-                (
-                    await units.QueryAsync(
-                        current,
-                        row => (Type: row.GetString(0), Schema: new KnownSchema(row.GetString(1), Parse(row, 2), Parse(row, 3))),
-                        token
-                    )
-                ).ToLookup(row => row.Type, row => row.Schema, StringComparer.Ordinal)
+                (await units.QueryAsync(current, row => (Type: row.Text("agent_type"), Schema: ReadSchema(row)), token)).ToLookup(
+                    row => row.Type,
+                    row => row.Schema,
+                    StringComparer.Ordinal
+                )
         );
     }
 
@@ -75,6 +67,6 @@ internal sealed class KnownSchemas : IDisposable
     private static KnownSchema SchemaOf(LocalContract contract) =>
         new(contract.Contract, contract.Schemas()?.Input, contract.Schemas()?.Output);
 
-    private static JsonElement? Parse(DbDataReader row, int column) =>
-        row.IsDBNull(column) ? null : JsonElement.Parse(row.GetString(column));
+    private static KnownSchema ReadSchema(Row row) =>
+        new(row.Text("contract"), row.JsonOrNull("input_schema"), row.JsonOrNull("output_schema"));
 }

@@ -33,12 +33,11 @@ internal static class ConversationRetention
     /// </summary>
     public static async Task<bool> RemoveTombstonesAsync(IUnitOfWorkFactory units, TimeSpan keep, CancellationToken cancellationToken)
     {
-        var hasJournals = await units.QueryAsync(units.Dialect.TableExists("effect_journal"), _ => true, cancellationToken) is [_];
         Sql remove = $"""
             DELETE FROM coordination.conversation_tombstone WHERE run_id IN (
               SELECT d.run_id FROM coordination.conversation_tombstone d WHERE d.ended_at < (SELECT {-keep:fromNow})
                 AND NOT EXISTS (SELECT 1 FROM coordination.run r WHERE r.run_id = d.run_id)
-                {Sql.If(hasJournals, $"AND NOT EXISTS (SELECT 1 FROM coordination.effect_journal j WHERE j.run_id = d.run_id)")}
+                AND NOT EXISTS (SELECT 1 FROM coordination.effect_journal j WHERE j.run_id = d.run_id)
               LIMIT 1000)
             """;
         return await units.ExecuteAsync(remove, cancellationToken) > 0;

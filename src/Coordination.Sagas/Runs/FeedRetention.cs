@@ -11,58 +11,44 @@ internal sealed class FeedRetention(IUnitOfWorkFactory units)
     private const int Steps = 50;
     private const int Reports = 1_000;
 
-    private readonly SqlDialect sql = units.Dialect;
-    private readonly string steps = units.Dialect.Table("feed_step");
-    private readonly string events = units.Dialect.Table("feed_event");
-
     /// <summary>Deletes one batch, and returns whether there may be more.</summary>
     public async Task<bool> RemoveAsync(TimeSpan keep, CancellationToken cancellationToken)
     {
-        StatementParameter age = ("keep", -(long)keep.TotalMilliseconds, ColumnKind.Int64);
-        var (texts, reports) = (await RemoveTextsAsync(age, cancellationToken), await RemoveReportsAsync(age, cancellationToken));
+        Sql before = $"(SELECT {-keep:fromNow})";
+        var (texts, reports) = (await RemoveTextsAsync(before, cancellationToken), await RemoveReportsAsync(before, cancellationToken));
         return texts == Steps || reports == Reports;
     }
 
-    private async Task<int> RemoveTextsAsync(StatementParameter age, CancellationToken cancellationToken)
+    private async Task<int> RemoveTextsAsync(Sql before, CancellationToken cancellationToken)
     {
         await using var work = units.Create();
         // A writer updates the step's row before it appends, so this lock keeps it out.
-        var old = await work.QueryAsync<StatementParameter[]>(
-            new Statement(
-                $"SELECT run_id, step_id FROM {steps} WHERE NOT expired AND written_at < (SELECT {sql.NowPlus("@keep")}) LIMIT {Steps} {sql.ForUpdateSkipLocked}",
-                age
-            ),
-            row => [("run", sql.ReadGuid(row, 0), ColumnKind.Uuid), ("step", row.GetString(1), ColumnKind.Text)],
+        var old = await work.QueryAsync(
+            $"SELECT run_id, step_id FROM coordination.feed_step WHERE NOT expired AND written_at < {before} LIMIT {Steps:literal} {Sql.ForUpdateSkipLocked}",
+            row => (row.Id("run_id"), row.Text("step_id")),
             cancellationToken
         );
-        const string OfStep = "run_id = @run AND step_id = @step";
-        const string IsText = $"{OfStep} AND type IN ('text', 'replaced', 'dropped', 'expired') AND name IS NOT NULL";
-        foreach (var step in old)
+        foreach (var (runId, stepId) in old)
         {
-            var last = $"SELECT max(seq) FROM {events} WHERE {IsText} GROUP BY name";
-            work.Execute(new Statement($"DELETE FROM {events} WHERE {IsText} AND seq NOT IN ({last})", step));
-            work.Execute(new Statement($"UPDATE {events} SET type = 'expired', text = NULL WHERE {IsText}", step));
-            work.Execute(new Statement($"UPDATE {steps} SET expired = TRUE WHERE {OfStep}", step));
+            Sql ofStep = $"run_id = {runId} AND step_id = {stepId}";
+            Sql isText = $"{ofStep} AND type IN ('text', 'replaced', 'dropped', 'expired') AND name IS NOT NULL";
+            Sql last = $"SELECT max(seq) FROM coordination.feed_event WHERE {isText} GROUP BY name";
+            work.Execute($"DELETE FROM coordination.feed_event WHERE {isText} AND seq NOT IN ({last})");
+            work.Execute($"UPDATE coordination.feed_event SET type = 'expired', text = NULL WHERE {isText}");
+            work.Execute($"UPDATE coordination.feed_step SET expired = TRUE WHERE {ofStep}");
         }
 
         await work.CommitAsync(cancellationToken);
         return old.Count;
     }
 
-    private Task<int> RemoveReportsAsync(StatementParameter age, CancellationToken cancellationToken) =>
-        units.ExecuteAsync(
-            new Statement(
-                sql.DeleteSome(
-                    events,
-                    $"""
-                    type = 'progress' AND at < (SELECT {sql.NowPlus("@keep")}) AND EXISTS (
-                      SELECT 1 FROM {events} later WHERE later.run_id = feed_event.run_id AND later.step_id = feed_event.step_id AND later.seq > feed_event.seq
-                        AND later.type IN ('progress', 'step-completed', 'step-failed', 'step-stopped', 'step-compensated'))
-                    """
-                ),
-                age,
-                ("limit", Reports, ColumnKind.Int64)
-            ),
-            cancellationToken
-        );
+    private Task<int> RemoveReportsAsync(Sql before, CancellationToken cancellationToken)
+    {
+        Sql isSuperseded = $"""
+            type = 'progress' AND at < {before} AND EXISTS (SELECT 1 FROM coordination.feed_event later
+              WHERE later.run_id = feed_event.run_id AND later.step_id = feed_event.step_id AND later.seq > feed_event.seq
+                AND later.type IN ('progress', 'step-completed', 'step-failed', 'step-stopped', 'step-compensated'))
+            """;
+        return units.ExecuteAsync(units.Dialect.DeleteSome("feed_event", isSuperseded, Reports), cancellationToken);
+    }
 }

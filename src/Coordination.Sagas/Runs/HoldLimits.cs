@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Data.Common;
 using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
@@ -16,13 +15,9 @@ internal readonly record struct HoldVerdict(DateTimeOffset? RenewedUntil, bool I
 /// Starts a hold limit again if a budget has held work under the lock during it, and no other run waits for the lock. The holder thus has a whole limit after the budget
 /// is raised, and a later waiter waits for at most one. An inherited hold gets the verdict of its owner, whichever timer fires first.
 /// </summary>
-internal sealed class HoldLimits(SqlDialect sql)
+internal static class HoldLimits
 {
-    private readonly string runs = sql.Table("whole_run");
-    private readonly string children = sql.Table("run_child");
-    private readonly string requests = sql.Table("lock_request");
-
-    public async ValueTask<HoldVerdict> CheckAsync(
+    public static async ValueTask<HoldVerdict> CheckAsync(
         IUnitOfWork work,
         string tenant,
         LockHold hold,
@@ -42,7 +37,7 @@ internal sealed class HoldLimits(SqlDialect sql)
         return new HoldVerdict(owner.HasWaiter ? null : known.Now + limit, IsHeldByBudget: true);
     }
 
-    private async ValueTask<IReadOnlyList<Owner>> OwnerAsync(
+    private static async ValueTask<IReadOnlyList<Owner>> OwnerAsync(
         IUnitOfWork work,
         string tenant,
         LockHold hold,
@@ -50,36 +45,33 @@ internal sealed class HoldLimits(SqlDialect sql)
     )
     {
         // Requests below the holder do not wait for it.
-        var named = sql.AnyOf("w.name", "@names");
-        var waiters = $"SELECT 1 FROM {requests} w WHERE w.tenant = @tenant AND {named} AND w.granted_at IS NULL AND w.run_id <> h.run_id";
+        Sql waiters = $"""
+            SELECT 1 FROM coordination.lock_request w
+            WHERE w.tenant = {tenant} AND w.name {hold.Names:in} AND w.granted_at IS NULL AND w.run_id <> h.run_id
+            """;
         return await work.QueryAsync(
-            new Statement(
-                $"""
-                SELECT h.run_id, h.step_id, r.plan, r.steps, r.locks,
-                  EXISTS ({waiters} AND w.scope = '') OR EXISTS ({waiters} AND w.scope <> '' AND substr(w.scope, 1, length(h.path)) <> h.path)
-                FROM {requests} h JOIN {runs} r ON r.run_id = h.run_id
-                WHERE h.tenant = @tenant AND h.name = @first AND h.granted_at IS NOT NULL AND h.closed_until IS NULL AND h.path = @path AND h.scope <> h.path
-                """,
-                ("tenant", tenant, ColumnKind.Text),
-                ("names", hold.Names.ToArray(), ColumnKind.Text),
-                ("first", hold.Names.FirstOrDefault(), ColumnKind.Text),
-                ("path", hold.Path, ColumnKind.Text)
-            ),
+            $"""
+            SELECT h.run_id, h.step_id, r.plan, r.steps, r.locks, EXISTS ({waiters} AND w.scope = '')
+              OR EXISTS ({waiters} AND w.scope <> '' AND substr(w.scope, 1, length(h.path)) <> h.path) AS has_waiter
+            FROM coordination.lock_request h JOIN coordination.whole_run r ON r.run_id = h.run_id
+            WHERE h.tenant = {tenant} AND h.name = {hold.Names.FirstOrDefault()} AND h.granted_at IS NOT NULL AND h.closed_until IS NULL
+              AND h.path = {hold.Path} AND h.scope <> h.path
+            """,
             ReadOwner,
             cancellationToken
         );
     }
 
-    private Owner ReadOwner(DbDataReader row)
+    private static Owner ReadOwner(Row row)
     {
-        var (runId, stepId, steps, hasWaiter) = (sql.ReadGuid(row, 0), row.GetString(1), ReadSteps(row, 3), row.GetBoolean(5));
-        var plan = JsonSerializer.Deserialize(row.GetString(2), RunJson.Default.RunPlan)!;
+        var (runId, stepId, steps, hasWaiter) = (row.Id("run_id"), row.Text("step_id"), ReadSteps(row), row.Bool("has_waiter"));
+        var plan = JsonSerializer.Deserialize(row.Text("plan"), RunJson.Default.RunPlan)!;
         return steps.FirstOrDefault(step => step.Id == stepId) is { } holder
             ? new Owner(runId, stepId, holder.Locks, plan.Steps.FirstOrDefault(step => step.Id == stepId)?.HoldMs, [holder], hasWaiter)
             : new Owner(
                 runId,
                 stepId,
-                JsonSerializer.Deserialize(row.GetString(4), RunJson.Default.RunLocks)!.Hold,
+                JsonSerializer.Deserialize(row.Text("locks"), RunJson.Default.RunLocks)!.Hold,
                 plan.HoldMs,
                 steps,
                 hasWaiter
@@ -87,30 +79,27 @@ internal sealed class HoldLimits(SqlDialect sql)
     }
 
     /// <summary>Reads the steps of the child runs that the owner has called, and of their descendants.</summary>
-    private async ValueTask<IReadOnlyList<ImmutableArray<StepState>>> StepsBelowAsync(
+    private static async ValueTask<IReadOnlyList<ImmutableArray<StepState>>> StepsBelowAsync(
         IUnitOfWork work,
         Owner owner,
         CancellationToken cancellationToken
     ) =>
         await work.QueryAsync(
-            new Statement(
-                $"""
-                WITH RECURSIVE below (run_id) AS (
-                  SELECT r.run_id FROM {children} c JOIN {runs} r ON r.run_id = c.run_id
-                    WHERE c.parent_run_id = @run AND r.parent_call IS NOT NULL AND (@step = '' OR r.parent_step_id = @step)
-                  UNION ALL
-                  SELECT r.run_id FROM below b JOIN {children} c ON c.parent_run_id = b.run_id JOIN {runs} r ON r.run_id = c.run_id WHERE r.parent_call IS NOT NULL)
-                SELECT r.steps FROM below b JOIN {runs} r ON r.run_id = b.run_id
-                """,
-                ("run", owner.RunId, ColumnKind.Uuid),
-                ("step", owner.StepId, ColumnKind.Text)
-            ),
-            row => ReadSteps(row, 0),
+            $"""
+            WITH RECURSIVE below (run_id) AS (
+              SELECT r.run_id FROM coordination.run_child c JOIN coordination.whole_run r ON r.run_id = c.run_id
+                WHERE c.parent_run_id = {owner.RunId} AND r.parent_call IS NOT NULL AND ({owner.StepId} = '' OR r.parent_step_id = {owner.StepId})
+              UNION ALL
+              SELECT r.run_id FROM below b JOIN coordination.run_child c ON c.parent_run_id = b.run_id
+                JOIN coordination.whole_run r ON r.run_id = c.run_id WHERE r.parent_call IS NOT NULL)
+            SELECT r.steps FROM below b JOIN coordination.whole_run r ON r.run_id = b.run_id
+            """,
+            ReadSteps,
             cancellationToken
         );
 
-    private static ImmutableArray<StepState> ReadSteps(DbDataReader row, int column) =>
-        JsonSerializer.Deserialize(row.GetString(column), RunJson.Default.ImmutableArrayStepState);
+    private static ImmutableArray<StepState> ReadSteps(Row row) =>
+        JsonSerializer.Deserialize(row.Text("steps"), RunJson.Default.ImmutableArrayStepState);
 
     /// <summary>The step or run that was granted a hold, with the steps of its run that the hold covers.</summary>
     private sealed record Owner(Guid RunId, string StepId, LockHold? Hold, long? HoldMs, ImmutableArray<StepState> Steps, bool HasWaiter);

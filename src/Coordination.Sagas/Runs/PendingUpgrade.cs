@@ -14,9 +14,12 @@ internal sealed class PendingUpgrade
     private volatile bool isFinished;
     private int answersLeft;
 
+    /// <summary>Whether the database has the table <c>pending_upgrade</c>. A SQLite file has one process, so it needs none.</summary>
+    public static bool IsRecorded(SqlDialect dialect) => !dialect.IsSqlite;
+
     public async ValueTask<bool> IsPendingAsync(RunDelivery delivery)
     {
-        if (isFinished || delivery.Work.Dialect.IsSqlite)
+        if (isFinished || !IsRecorded(delivery.Work.Dialect))
             return false;
         if (Interlocked.Decrement(ref answersLeft) >= 0)
             return true;

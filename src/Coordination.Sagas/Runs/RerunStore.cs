@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
@@ -6,25 +5,23 @@ using Coordination.Persistence;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>Checks a request to run again from a step in the host's transaction, and stores what the new run takes from its source.</summary>
-internal sealed class RerunStore(SqlDialect sql)
+internal static class RerunStore
 {
     private const int MaxProblems = 20;
-    private readonly OptionalTables tables = new(sql);
 
     /// <summary>Returns the rerun and the login of the team that submitted its source, or the reasons for a rejection.</summary>
-    public async ValueTask<(Rerun? Rerun, string? Submitter, List<Problem> Problems)> CheckAsync(SubmitRerun request, RunDelivery delivery)
+    public static async ValueTask<(Rerun? Rerun, string? Submitter, List<Problem> Problems)> CheckAsync(
+        SubmitRerun request,
+        RunDelivery delivery
+    )
     {
         var (work, cause, team, token) = delivery;
         if (await RunJoins.FindAsync(request.SourceRunId, delivery) is { } joined && (team is null || Watchers.Has(joined.WatchedBy, team)))
             request = request with { SourceRunId = joined.RunId };
         // The lock keeps retention from deleting the source, and lets the later of two simultaneous reruns see the earlier.
         var visible = await work.QueryAsync(
-            new Statement(
-                $"SELECT watched_by FROM {sql.Table("run")} WHERE run_id = @run AND tenant = @tenant {sql.ForUpdate}",
-                ("run", request.SourceRunId, ColumnKind.Uuid),
-                ("tenant", cause.Tenant, ColumnKind.Text)
-            ),
-            row => team is null || Watchers.Has(row.IsDBNull(0) ? null : row.GetString(0), team),
+            $"SELECT watched_by FROM coordination.run WHERE run_id = {request.SourceRunId} AND tenant = {cause.Tenant} {Sql.ForUpdate}",
+            row => team is null || Watchers.Has(row.TextOrNull("watched_by"), team),
             token
         );
         if (visible is [true] && await ErasureTime.FindAsync(work, request.SourceRunId, token) is { } erasedAt)
@@ -33,7 +30,7 @@ internal sealed class RerunStore(SqlDialect sql)
                 null,
                 [ErasedRuns.Conflict(request.SourceRunId, erasedAt) with { Code = ReasonCode.AdmissionDenied, Path = "sourceRunId" }]
             );
-        var source = visible is [true] ? await new InTransaction(sql, work, tables).FindAsync(request.SourceRunId, token) : null;
+        var source = visible is [true] ? await new InTransaction(work).FindAsync(request.SourceRunId, token) : null;
         var (rerun, problem) = RerunRules.Plan(source, request, team);
         if (rerun is null)
             return (null, null, [problem!]);
@@ -43,16 +40,16 @@ internal sealed class RerunStore(SqlDialect sql)
     }
 
     /// <summary>Links the new run to its source, and copies the large values that its plan and its reused outputs refer to.</summary>
-    public void Start(IUnitOfWork work, Rerun rerun)
+    public static void Start(IUnitOfWork work, Rerun rerun)
     {
         var request = rerun.Request;
-        work.Execute(RerunTable.Link(sql, request.RunId, request.SourceRunId, request.FromStep, request.RequestedBy));
+        work.Execute(RerunTable.Link(work.Dialect, request.RunId, request.SourceRunId, request.FromStep, request.RequestedBy));
         // A corrected output brings its own values. Following its references would let the sender name any value of the source.
         var outputs = rerun.Reused.Where(step => request.Outputs?.ContainsKey(step.Id) is not true).Select(step => step.Output);
         var inputs = rerun.Submission.Plan.Steps.SelectMany(step => new[] { step.Input, step.Compensation?.Input });
         string[] hashes = [.. outputs.Concat(inputs).SelectMany(BodyReference.HashesIn).Distinct(StringComparer.Ordinal)];
         if (hashes.Length > 0)
-            work.Execute(BodyTable.Copy(sql, request.SourceRunId, request.RunId, hashes));
+            work.Execute(BodyTable.Copy(work.Dialect, request.SourceRunId, request.RunId, hashes));
     }
 
     // A team does not learn the tools of other teams' agents.
@@ -67,15 +64,9 @@ internal sealed class RerunStore(SqlDialect sql)
                 Message = $"This may be done twice: {name}. Start from a later step, or allow repeated effects.",
             });
 
-    private sealed class InTransaction(SqlDialect dialect, IUnitOfWork work, OptionalTables tables) : RerunReads(dialect)
+    private sealed class InTransaction(IUnitOfWork work) : RerunReads
     {
-        protected override async Task<IReadOnlyList<T>> QueryAsync<T>(
-            Statement statement,
-            Func<DbDataReader, T> read,
-            CancellationToken cancellationToken
-        ) => await work.QueryAsync(statement, read, cancellationToken);
-
-        protected override ValueTask<bool> HasEffectsAsync(CancellationToken cancellationToken) =>
-            tables.HasAsync(work, "effect", cancellationToken);
+        protected override async Task<IReadOnlyList<T>> QueryAsync<T>(Sql query, Func<Row, T> read, CancellationToken cancellationToken) =>
+            await work.QueryAsync(query, read, cancellationToken);
     }
 }

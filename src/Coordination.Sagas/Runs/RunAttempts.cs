@@ -35,7 +35,7 @@ internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWind
         if (kind == RunTimerKind.Hold && at <= known.Now + MostEarly)
         {
             var hold = due.StepId is { } holder ? run[holder].Locks! : run.Locks!.Hold!;
-            return known with { HoldLimit = await store.HoldLimits.CheckAsync(work, tenant, hold, known, cancellationToken) };
+            return known with { HoldLimit = await HoldLimits.CheckAsync(work, tenant, hold, known, cancellationToken) };
         }
         var sent = kind switch
         {
@@ -64,7 +64,7 @@ internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWind
     ) =>
         await attempts.AreClaimedAsync(work, attempt.AgentType, cancellationToken)
             ? await attempts.WithdrawUnstartedAsync(work, attempt, KeepOf(run), cancellationToken)
-            : await window.WithdrawAsync(work, attempt, cancellationToken);
+            : await CommandWindow.WithdrawAsync(work, attempt, cancellationToken);
 
     // A withdrawn command may still arrive until its run's deadline.
     private static TimeSpan KeepOf(RunState run) => run.DeadlineAt - run.StartedAt;
@@ -102,7 +102,7 @@ internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWind
             var key = Key(run, stepId, attempt, tenant);
             var force = stop.Any(one => one.Force);
             if (
-                !claimed.Contains(key.AgentType) ? await window.WithdrawAsync(work, key, cancellationToken)
+                !claimed.Contains(key.AgentType) ? await CommandWindow.WithdrawAsync(work, key, cancellationToken)
                 : run.IsLocked(stepId) && run[stepId].Attempt == attempt
                     ? await attempts.WithdrawLockedAsync(work, key, KeepOf(run), force, cancellationToken)
                 : await attempts.WithdrawAsync(work, key, KeepOf(run), force, cancellationToken)
@@ -121,12 +121,8 @@ internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWind
     )
     {
         var journals = known.Journals;
-        var hasEffects = await store.Tables.HasAsync(work, "effect", cancellationToken);
         foreach (var step in decision.NeededJournals)
-            journals = journals.Add(
-                step,
-                hasEffects ? await attempts.EffectsAsync(work, decision.Next.RunId, step, cancellationToken) : StepEffects.None
-            );
+            journals = journals.Add(step, await attempts.EffectsAsync(work, decision.Next.RunId, step, cancellationToken));
         return known with { Journals = journals };
     }
 

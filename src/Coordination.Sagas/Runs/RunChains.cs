@@ -9,8 +9,6 @@ namespace Coordination.Sagas.Runs;
 internal sealed class RunChains(SqlDialect sql, LoopPolicy loops)
 {
     private readonly BudgetTable budgets = new(sql);
-    private readonly SpendAlerts alerts = new(sql);
-    private readonly OptionalTables tables = new(sql);
     private readonly string chain = sql.Table("run_chain");
 
     /// <summary>Records a new run's chain and own budget. Returns the ids of the budgets that cover it, or null. It reads nothing for a run that no step has submitted.</summary>
@@ -22,7 +20,7 @@ internal sealed class RunChains(SqlDialect sql, LoopPolicy loops)
             ids = origin.IsCompensating ? ids.With(BudgetRules.Compensation) : ids;
             var streak = LoopRules.StreakAfter(origin);
             if (streak == LoopRules.WarnAt)
-                work.Execute(alerts.Loop(origin));
+                work.Execute(SpendAlerts.Loop(origin));
             if (streak >= LoopRules.HoldAt && loops == LoopPolicy.Hold && !await IsEnforcedAsync(ids, delivery))
             {
                 var hold = new BudgetRow
@@ -98,13 +96,11 @@ internal sealed class RunChains(SqlDialect sql, LoopPolicy loops)
             return null;
         var stepId = submission.Parent?.StepId ?? submission.Origin!.StepId;
         var journal = sql.Table("effect_journal");
-        var onlyPaid = await tables.HasAsync(work, "effect_journal", token)
-            ? $"""
-                EXISTS (SELECT 1 FROM {sql.Table("spend")} s WHERE s.run_id = @run AND s.state <> 'void')
-                  AND NOT EXISTS (SELECT 1 FROM {journal} j
-                  WHERE j.run_id = @run AND j.kind = 'outcome' AND j.class <> 'pure' AND j.status IN ('succeeded', 'accepted') AND j.effect_key <> @key)
-                """
-            : "FALSE";
+        var onlyPaid = $"""
+            EXISTS (SELECT 1 FROM {sql.Table("spend")} s WHERE s.run_id = @run AND s.state <> 'void')
+              AND NOT EXISTS (SELECT 1 FROM {journal} j
+              WHERE j.run_id = @run AND j.kind = 'outcome' AND j.class <> 'pure' AND j.status IN ('succeeded', 'accepted') AND j.effect_key <> @key)
+            """;
         var found = await work.QueryAsync(
             new Statement(
                 $"""

@@ -98,7 +98,7 @@ public sealed class RunDriver
         var (request, delivery) = (context.Message, RunDelivery.Of(context));
         using var span = SagaSpan.Start(Wire.RunsEndpoint, request, delivery.Cause, own: null, ("coordination.run_id", request.RunId));
         context.Saga.IsNothing = true;
-        var (rerun, submitter, faults) = await store.Reruns.CheckAsync(request, delivery);
+        var (rerun, submitter, faults) = await RerunStore.CheckAsync(request, delivery);
         if (rerun is null)
         {
             await RejectAsync(request.RunId, parent: null, faults, delivery, span);
@@ -113,7 +113,7 @@ public sealed class RunDriver
         {
             case SubmissionVerdict.Start start:
                 context.Saga.IsNothing = false;
-                store.Reruns.Start(delivery.Work, rerun);
+                RerunStore.Start(delivery.Work, rerun);
                 await BeginAsync(rerun.Submission, start, context.Saga, onBehalf, rerun);
                 break;
             case SubmissionVerdict.Join(var running):

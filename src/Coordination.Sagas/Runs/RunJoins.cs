@@ -10,15 +10,10 @@ internal static class RunJoins
     /// <summary>Returns the run of the sender's tenant that the submission joined, if any. The caller checks a team's rights.</summary>
     public static async ValueTask<(Guid RunId, string? WatchedBy)?> FindAsync(Guid submissionId, RunDelivery delivery)
     {
-        var sql = delivery.Work.Dialect;
-        var query = new Statement(
-            $"SELECT run_id, watched_by FROM {sql.Table("run")} WHERE run_id = {JoinedRuns.Sql(sql)} AND run_id <> @run AND tenant = @tenant",
-            ("run", submissionId, ColumnKind.Uuid),
-            ("tenant", delivery.Cause.Tenant, ColumnKind.Text)
-        );
+        var joined = Sql.Of(JoinedRuns.Sql, submissionId);
         var found = await delivery.Work.QueryAsync(
-            query,
-            row => (sql.ReadGuid(row, 0), row.IsDBNull(1) ? null : row.GetString(1)),
+            $"SELECT run_id, watched_by FROM coordination.run WHERE run_id = {joined} AND run_id <> {submissionId} AND tenant = {delivery.Cause.Tenant}",
+            row => (row.Id("run_id"), row.TextOrNull("watched_by")),
             delivery.Token
         );
         return found is [var run] ? run : null;

@@ -19,17 +19,10 @@ internal sealed partial class RunRetention(
     private const int Batch = 50;
     private static readonly TimeSpan Every = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-    private readonly SqlDialect sql = units.Dialect;
     private readonly OldJournals journals = new(units);
 
     /// <summary>How long large inputs without a known submission are kept. The submission may still be in a broker.</summary>
     private static readonly TimeSpan KeepLost = TimeSpan.FromDays(7);
-
-    private StatementParameter Keep => ("keep", -(long)options.KeepEnded.TotalMilliseconds, ColumnKind.Int64);
-
-    private static StatementParameter Limit => ("limit", Batch, ColumnKind.Int64);
-
-    private string Before => $"(SELECT {sql.NowPlus("@keep")})";
 
     /// <summary>Deletes everything that is past its retention period. Returns the number of runs.</summary>
     public async Task<long> SweepAsync(CancellationToken cancellationToken)
@@ -78,16 +71,9 @@ internal sealed partial class RunRetention(
             await Task.Delay(Pause, Time, cancellationToken);
         }
 
-        foreach (var (table, column) in KeptWithJournals)
+        foreach (var (table, condition) in KeptWithJournals(Before(options.KeepEffects)))
         {
-            var old = $"{column} < {Before}{(table == "budget" ? " AND period IS NULL" : table == "spend" ? " AND settled" : "")}";
-            StatementParameter keep = ("keep", -(long)options.KeepEffects.TotalMilliseconds, ColumnKind.Int64);
-            while (
-                await units.ExecuteAsync(
-                    new Statement(sql.DeleteSome(sql.Table(table), old), keep, ("limit", 1_000, ColumnKind.Int64)),
-                    cancellationToken
-                ) > 0
-            )
+            while (await units.ExecuteAsync(units.Dialect.DeleteSome(table, condition, 1_000), cancellationToken) > 0)
             {
                 await Task.Delay(Pause, Time, cancellationToken);
             }
@@ -96,16 +82,18 @@ internal sealed partial class RunRetention(
         return removed;
     }
 
-    /// <summary>The tables that are kept as long as journals, with their age columns. The ledger's daily sums stay.</summary>
-    private static readonly (string Table, string Column)[] KeptWithJournals =
-    [
-        ("spend", "at"),
-        ("run_chain", "at"),
-        ("run_cost", "changed_at"),
-        ("budget", "changed_at"),
-        ("spend_alert", "raised_at"),
-        ("run_label", "run_ended_at"),
-    ];
+    /// <summary>Lists the tables that are kept as long as journals, with the conditions of their old rows. The ledger's daily sums stay.</summary>
+    private static (string Table, Sql Condition)[] KeptWithJournals(Sql before) =>
+        [
+            ("spend", $"at < {before} AND settled"),
+            ("run_chain", $"at < {before}"),
+            ("run_cost", $"changed_at < {before}"),
+            ("budget", $"changed_at < {before} AND period IS NULL"),
+            ("spend_alert", $"raised_at < {before}"),
+            ("run_label", $"run_ended_at < {before}"),
+        ];
+
+    private static Sql Before(TimeSpan keep) => $"(SELECT {-keep:fromNow})";
 
     protected override async Task PassAsync(CancellationToken cancellationToken)
     {
@@ -120,18 +108,16 @@ internal sealed partial class RunRetention(
     private async Task<int> RemoveRunsAsync(CancellationToken cancellationToken)
     {
         await using var work = units.Create();
+        var before = Before(options.KeepEnded);
         // Filter on the acceptance time too: it precedes the end and has the only secondary index.
+        // Keep the children of an unfinished run, because a resumed step reads their results again.
         var ended = await work.QueryAsync(
-            new Statement(
-                // Keep the children of an unfinished run, because a resumed step reads their results again.
-                $"SELECT run_id FROM {sql.Table("run")} r WHERE accepted_at < {Before} AND ended_at < {Before} "
-                    + $"AND NOT EXISTS (SELECT 1 FROM {sql.Table("run")} p WHERE p.run_id = r.parent_run_id AND p.ended_at IS NULL) "
-                    + "ORDER BY accepted_at LIMIT @limit "
-                    + sql.ForUpdateSkipLocked,
-                Keep,
-                Limit
-            ),
-            row => sql.ReadGuid(row, 0),
+            $"""
+            SELECT run_id FROM coordination.run r WHERE accepted_at < {before} AND ended_at < {before}
+              AND NOT EXISTS (SELECT 1 FROM coordination.run p WHERE p.run_id = r.parent_run_id AND p.ended_at IS NULL)
+            ORDER BY accepted_at LIMIT {Batch} {Sql.ForUpdateSkipLocked}
+            """,
+            row => row.Id("run_id"),
             cancellationToken
         );
         if (ended.Count == 0)
@@ -141,7 +127,6 @@ internal sealed partial class RunRetention(
 
         work.Execute(LabelTable.Retire(ended));
         // History can be deleted only while its run's row shows that the run has ended, so delete the run last.
-        StatementParameter runs = ("runs", ended.ToArray(), ColumnKind.Uuid);
         foreach (
             var (table, column) in new[]
             {
@@ -159,7 +144,7 @@ internal sealed partial class RunRetention(
             }
         )
         {
-            work.Execute(new Statement($"DELETE FROM {sql.Table(table)} WHERE {sql.AnyOf(column, "@runs")}", runs));
+            work.Execute($"DELETE FROM coordination.{Sql.Raw(table)} WHERE {Sql.Raw(column)} {ended:in}");
         }
 
         await work.CommitAsync(cancellationToken);
@@ -167,60 +152,46 @@ internal sealed partial class RunRetention(
     }
 
     /// <summary>A reservation matters only while its submission is in transit, and must not outlast its run.</summary>
-    private Task<int> RemoveReservationsAsync(CancellationToken cancellationToken) =>
-        units.ExecuteAsync(
-            new Statement(
-                sql.DeleteSome(sql.Table("run_reservation"), $"at < {Before}"),
-                ("keep", -(long)Math.Min(KeepLost.TotalMilliseconds, options.KeepEnded.TotalMilliseconds), ColumnKind.Int64),
-                ("limit", 10_000, ColumnKind.Int64)
-            ),
-            cancellationToken
-        );
+    private Task<int> RemoveReservationsAsync(CancellationToken cancellationToken)
+    {
+        var before = Before(options.KeepEnded < KeepLost ? options.KeepEnded : KeepLost);
+        return units.ExecuteAsync(units.Dialect.DeleteSome("run_reservation", $"at < {before}", 10_000), cancellationToken);
+    }
 
     private Task<int> RemoveRefusalsAsync(CancellationToken cancellationToken) =>
         units.ExecuteAsync(
-            new Statement(
-                $"DELETE FROM {sql.Table("run_rejection")} WHERE message_id IN "
-                    + $"(SELECT message_id FROM {sql.Table("run_rejection")} WHERE at < {Before} ORDER BY at LIMIT @limit)",
-                Keep,
-                Limit
-            ),
+            $"""
+            DELETE FROM coordination.run_rejection WHERE message_id IN (
+              SELECT message_id FROM coordination.run_rejection WHERE at < {Before(options.KeepEnded)} ORDER BY at LIMIT {Batch})
+            """,
             cancellationToken
         );
 
     /// <summary>Deletes stored bodies whose run was never submitted, was rejected or no longer exists.</summary>
     private Task<int> RemoveLostAsync(CancellationToken cancellationToken) =>
         units.ExecuteAsync(
-            new Statement(
-                $"""
-                DELETE FROM {sql.Table("stored_body")} WHERE stored_at < (SELECT {sql.NowPlus("@keep")}) AND run_id IN (
-                  SELECT b.run_id FROM {sql.Table("stored_body")} b WHERE b.piece = 0 AND b.stored_at < (SELECT {sql.NowPlus("@keep")})
-                    AND NOT EXISTS (SELECT 1 FROM {sql.Table("run")} r WHERE r.run_id = b.run_id)
-                    AND NOT EXISTS (SELECT 1 FROM {sql.Table("outbox")} o WHERE o.group_id = b.run_id)
-                    AND NOT EXISTS (SELECT 1 FROM {sql.Table("dead_letter")} d WHERE d.group_id = b.run_id AND d.state = 'open')
-                  LIMIT @limit)
-                """,
-                ("keep", -(long)KeepLost.TotalMilliseconds, ColumnKind.Int64),
-                Limit
-            ),
+            $"""
+            DELETE FROM coordination.stored_body WHERE stored_at < {Before(KeepLost)} AND run_id IN (
+              SELECT b.run_id FROM coordination.stored_body b WHERE b.piece = 0 AND b.stored_at < {Before(KeepLost)}
+                AND NOT EXISTS (SELECT 1 FROM coordination.run r WHERE r.run_id = b.run_id)
+                AND NOT EXISTS (SELECT 1 FROM coordination.outbox o WHERE o.group_id = b.run_id)
+                AND NOT EXISTS (SELECT 1 FROM coordination.dead_letter d WHERE d.group_id = b.run_id AND d.state = 'open')
+              LIMIT {Batch})
+            """,
             cancellationToken
         );
 
     /// <summary>Deletes messages that were stored early for a run that never started.</summary>
     private Task<int> RemoveLostMessagesAsync(CancellationToken cancellationToken) =>
         units.ExecuteAsync(
-            new Statement(
-                $"""
-                DELETE FROM {sql.Table("run_message")} WHERE run_id IN (
-                  SELECT m.run_id FROM {sql.Table("run_message")} m WHERE m.early AND m.sent_at < (SELECT {sql.NowPlus("@keep")})
-                    AND NOT EXISTS (SELECT 1 FROM {sql.Table("run")} r WHERE r.run_id = m.run_id)
-                    AND NOT EXISTS (SELECT 1 FROM {sql.Table("outbox")} o WHERE o.group_id = m.run_id)
-                    AND NOT EXISTS (SELECT 1 FROM {sql.Table("dead_letter")} d WHERE d.group_id = m.run_id AND d.state = 'open')
-                  LIMIT @limit)
-                """,
-                ("keep", -(long)KeepLost.TotalMilliseconds, ColumnKind.Int64),
-                Limit
-            ),
+            $"""
+            DELETE FROM coordination.run_message WHERE run_id IN (
+              SELECT m.run_id FROM coordination.run_message m WHERE m.early AND m.sent_at < {Before(KeepLost)}
+                AND NOT EXISTS (SELECT 1 FROM coordination.run r WHERE r.run_id = m.run_id)
+                AND NOT EXISTS (SELECT 1 FROM coordination.outbox o WHERE o.group_id = m.run_id)
+                AND NOT EXISTS (SELECT 1 FROM coordination.dead_letter d WHERE d.group_id = m.run_id AND d.state = 'open')
+              LIMIT {Batch})
+            """,
             cancellationToken
         );
 

@@ -12,9 +12,6 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
     public StepRows Steps { get; } = new(sql);
     public RunChains Chains { get; } = new(sql, options.Loops);
     public LockStore Locks { get; } = LockStore.Of(sql);
-    public HoldLimits HoldLimits { get; } = new(sql);
-    public OptionalTables Tables { get; } = new(sql);
-    public RerunStore Reruns { get; } = new(sql);
 
     private volatile KnownAgents met = KnownAgents.None;
     private readonly string readTypes = $"""

@@ -10,7 +10,6 @@ internal sealed partial class SpendKeeper : PeriodicService
 
     private readonly SpendMetrics metrics = new();
     private readonly IUnitOfWorkFactory units;
-    private readonly SqlDialect sql;
     private readonly SpendLedger ledger;
     private readonly BudgetHolds holds;
     private readonly EndsHere ends;
@@ -19,9 +18,9 @@ internal sealed partial class SpendKeeper : PeriodicService
     public SpendKeeper(IUnitOfWorkFactory units, KnownTeams teams, EndsHere ends, TimeProvider time, ILogger<SpendKeeper> logger)
         : base(Every, time)
     {
-        (this.units, sql, this.ends, this.logger) = (units, units.Dialect, ends, logger);
+        (this.units, this.ends, this.logger) = (units, ends, logger);
         ledger = new SpendLedger(units, teams);
-        holds = new BudgetHolds(units, ledger);
+        holds = new BudgetHolds(units);
     }
 
     protected override Task PassAsync(CancellationToken cancellationToken) => KeepAsync(cancellationToken);
@@ -38,14 +37,12 @@ internal sealed partial class SpendKeeper : PeriodicService
     {
         var (unsettled, waiting, unlogged) = (
             await units.QueryAsync(
-                new Statement(
-                    $"""
-                    SELECT (SELECT min(id) FROM {sql.Table("spend")} WHERE NOT settled) IS NOT NULL,
-                      EXISTS (SELECT 1 FROM {sql.Table("budget_wait")}),
-                      EXISTS (SELECT 1 FROM {sql.Table("spend_alert")} WHERE NOT logged)
-                    """
-                ),
-                row => (row.GetBoolean(0), row.GetBoolean(1), row.GetBoolean(2)),
+                $"""
+                SELECT (SELECT min(id) FROM coordination.spend WHERE NOT settled) IS NOT NULL AS unsettled,
+                  EXISTS (SELECT 1 FROM coordination.budget_wait) AS waiting,
+                  EXISTS (SELECT 1 FROM coordination.spend_alert WHERE NOT logged) AS unlogged
+                """,
+                row => (row.Bool("unsettled"), row.Bool("waiting"), row.Bool("unlogged")),
                 cancellationToken
             )
         )[0];
@@ -76,8 +73,8 @@ internal sealed partial class SpendKeeper : PeriodicService
     {
         await using var work = units.Create(alone: true);
         var alerts = await work.QueryAsync(
-            new Statement($"UPDATE {sql.Table("spend_alert")} SET logged = TRUE WHERE NOT logged RETURNING kind, message"),
-            row => (Kind: row.GetString(0), Message: row.GetString(1)),
+            $"UPDATE coordination.spend_alert SET logged = TRUE WHERE NOT logged RETURNING kind, message",
+            row => (Kind: row.Text("kind"), Message: row.Text("message")),
             cancellationToken
         );
         await work.CommitAsync(cancellationToken);

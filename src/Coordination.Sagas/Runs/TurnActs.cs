@@ -13,9 +13,8 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
     /// <summary>Returns the part that the turn adds to the history; null if it has no acts.</summary>
     public async Task<string?> PartAsync(TurnEnd end)
     {
-        var hasJournal = await new OptionalTables(work.Dialect).HasAsync(work, "effect_journal", cancellationToken);
-        var effects = hasJournal && !end.IsCompensated ? await EffectsAsync() : [];
-        var records = hasJournal ? await RecordsAsync([.. effects.Select(effect => effect.Key)]) : [];
+        var effects = end.IsCompensated ? [] : await EffectsAsync();
+        var records = await RecordsAsync([.. effects.Select(effect => effect.Key)]);
         var ofEffects = records.ToLookup(record => record.Key, StringComparer.Ordinal);
         var history = records
             .Where(record => record is { Kind: JournalKind.Intent } or { Kind: JournalKind.Decision, Tool: JournalKind.HistoryTool })
@@ -37,7 +36,7 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
                 }
             ),
             .. Commands(history, records),
-            .. await ChildRunsAsync(hasJournal),
+            .. await ChildRunsAsync(),
         ];
         if (acts.Count == 0)
             return null;
@@ -122,7 +121,7 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
         );
 
     /// <summary>A child run may belong to another team, so the history gets only what its caller can read: its input, status, outputs and standing acts.</summary>
-    private async Task<List<TurnAct>> ChildRunsAsync(bool hasEffects)
+    private async Task<List<TurnAct>> ChildRunsAsync()
     {
         var children = await work.QueryAsync(
             $"""
@@ -144,7 +143,7 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
         foreach (var (child, name, status, input, outputs, isCompensated) in children.TakeWhile(_ => acts.Count < Limit))
         {
             var standingActs = await work.QueryAsync(
-                StandingActs.Query(work.Dialect, child, hasEffects),
+                StandingActs.Query(work.Dialect, child),
                 row => StandingActs.Describe(row, child),
                 cancellationToken
             );

@@ -44,9 +44,6 @@ internal sealed partial class WaitSweep(
 
     private async Task SweepClaimsAsync(CancellationToken cancellationToken)
     {
-        // A host that only orchestrates runs need not have the workers' tables.
-        if (await units.QueryAsync(units.Dialect.TableExists("effect_journal"), _ => true, cancellationToken) is [])
-            return;
         foreach (var (token, runId, stepId, attempt) in await claims.EndedAsync(untilNextPass, cancellationToken))
         {
             if (token == new RunTimer(RunTimerKind.Timeout, stepId, attempt).Token(runId))

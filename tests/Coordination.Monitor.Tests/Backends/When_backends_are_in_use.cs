@@ -180,18 +180,6 @@ public abstract class When_backends_are_in_use(bool postgres) : IAsyncLifetime
         }
     }
 
-    [Fact]
-    public async Task A_database_without_their_tables_still_sends_other_notifications()
-    {
-        foreach (var table in new[] { "backend", "backend_state" })
-            await Units.ExecuteAsync(new Statement($"DROP TABLE {Units.Dialect.Table(table)}"), Stop);
-
-        await host.RunAsync("asking", "input-wait");
-
-        await UntilNotifiedAsync(1);
-        await ListAsync(0);
-    }
-
     private static string With(params Breaker[] breakers) => BackendJson.Write(new BackendState { Breakers = [.. breakers] });
 
     private Task<int> StoreAsync(string name, string team, string state) =>

@@ -1,5 +1,5 @@
 using Coordination.Persistence;
-using Coordination.Sagas.Erasure;
+using Coordination.Sagas.Schema;
 
 namespace Coordination.Monitor;
 

@@ -88,10 +88,10 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
         );
         summary = summary with { Marks = (await Marks.OfAsync([runId], cancellationToken)).GetValueOrDefault(runId) };
         // Unlike the list, the page includes calls that no host has settled yet.
-        var expression = BudgetStore.CostOfRun(reads.Dialect, "@run");
+        var expression = Sql.Of(BudgetStore.CostOfRun, runId);
         var cost = await reads.QueryAsync(
-            new Statement($"SELECT {expression} AS costs", ("run", runId, ColumnKind.Uuid)),
-            reads.Dialect.ByName(row => RunCost.Parse(row.TextOrNull("costs"))),
+            $"SELECT {expression} AS costs",
+            row => RunCost.Parse(row.TextOrNull("costs")),
             cancellationToken
         );
         return ((await list.WithWaitsAsync([summary.With(cost[0])], cancellationToken))[0], run.TraceId);

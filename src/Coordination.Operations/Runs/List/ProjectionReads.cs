@@ -20,7 +20,7 @@ internal sealed class ProjectionReads(IQueries link)
     /// <summary>Limits one batch when the projection catches up.</summary>
     private const long MaxTransactions = 100_000;
 
-    private readonly bool postgres = !link.Dialect.IsSqlite;
+    private readonly CommitOrder order = CommitOrder.Of(link.Dialect);
 
     public Task<ProjectionState?> StateAsync(CancellationToken cancellationToken) =>
         link.FindAsync(
@@ -39,15 +39,8 @@ internal sealed class ProjectionReads(IQueries link)
         );
 
     /// <summary>Returns the position before which nothing can commit any more, and the position after the newest commit.</summary>
-    public async Task<(long Settled, long Newest)> EndAsync(CancellationToken cancellationToken)
-    {
-        var query = Sql.Raw(
-            postgres
-                ? "SELECT pg_snapshot_xmin(s)::text::bigint AS settled, pg_snapshot_xmax(s)::text::bigint AS newest FROM pg_current_snapshot() s"
-                : "SELECT coalesce(max(rowid), 0) + 1 AS settled, coalesce(max(rowid), 0) + 1 AS newest FROM run_history"
-        );
-        return (await link.QueryAsync(query, row => (row.Long("settled"), row.Long("newest")), cancellationToken))[0];
-    }
+    public async Task<(long Settled, long Newest)> EndAsync(CancellationToken cancellationToken) =>
+        (await link.QueryAsync(order.Bounds, row => (row.Long("settled"), row.Long("newest")), cancellationToken))[0];
 
     /// <summary>
     /// Returns the runs that changed at or after a position, and the next position. A change that commits while an older transaction is open is
@@ -56,15 +49,12 @@ internal sealed class ProjectionReads(IQueries link)
     public async Task<(IReadOnlyList<ChangedRun> Runs, long Next)> ChangedAsync(long from, CancellationToken cancellationToken)
     {
         var (settled, _) = await EndAsync(cancellationToken);
-        var column = Sql.Raw(postgres ? "tx" : "rowid");
+        var column = order.Position;
         var isFarBehind = settled - from > MaxTransactions;
         var next = isFarBehind ? from + MaxTransactions : settled;
-        // Rows that were restored from another server can have transaction ids that this server has not reached.
-        var bound = isFarBehind
-            ? (Sql)$" AND {column} < {next}"
-            : Sql.If(postgres, $" AND tx < pg_snapshot_xmax(pg_current_snapshot())::text::bigint");
+        var bound = isFarBehind ? (Sql)$"{column} < {next}" : order.IsReached;
         var runs = await link.QueryAsync(
-            $"SELECT run_id, max(seq) AS last_seq FROM coordination.run_history WHERE {column} >= {from}{bound} GROUP BY run_id",
+            $"SELECT run_id, max(seq) AS last_seq FROM coordination.run_history WHERE {column} >= {from} AND {bound} GROUP BY run_id",
             row => new ChangedRun(row.Id("run_id"), row.Long("last_seq")),
             cancellationToken
         );

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Coordination.Persistence;
-using Coordination.Sagas.Erasure;
+using Coordination.Sagas.Schema;
 using Coordination.Workers;
 
 namespace Coordination.Operations;
@@ -102,7 +102,7 @@ internal sealed class ProjectionWrites(SqlDialect dialect)
             new("stuck", $"{run.Stuck}"),
             new("version", $"{run.Version}"),
             new("tags", $"{tags}"),
-            new("search", dialect.IsSqlite ? (Sql)$"{words}" : (Sql)$"to_tsvector('simple', {words})"),
+            new("search", RunSearch.Of(dialect).Document(words)),
         ];
     }
 

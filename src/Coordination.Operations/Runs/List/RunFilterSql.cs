@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 
@@ -7,28 +6,25 @@ namespace Coordination.Operations;
 /// <summary>Translates conditions into SQL over the list's table. Every value is a parameter.</summary>
 internal sealed class RunFilterSql(SqlDialect dialect, DateTimeOffset now)
 {
-    /// <summary>The digits of an id in reverse order, as in <c>ix_monitor_run_backwards</c>.</summary>
-    private static readonly Sql ReversedId = $"(reverse(replace(run_id::text, '-', '')) COLLATE \"C\")";
-
     private static readonly Sql Failures = Sql.Raw(
         $"'{HistoryEvents.StepRetry}', '{HistoryEvents.StepFailed}', '{HistoryEvents.CompensationRetry}', '{HistoryEvents.CompensationFailed}'"
     );
 
-    private readonly bool postgres = !dialect.IsSqlite;
+    private readonly RunSearch search = RunSearch.Of(dialect);
 
     /// <summary>Whether a status is searched as a term, so that the index of terms serves the whole filter.</summary>
     public bool ByTerms { get; init; }
 
     /// <summary>Returns the conjunction of the conditions, which is true if there are none.</summary>
     public Sql All(IReadOnlyList<RunCondition> conditions) =>
-        conditions.Count == 0 ? Sql.Raw(postgres ? "true" : "1 = 1") : Sql.Join(" AND ", conditions.Select(Of));
+        conditions.Count == 0 ? Sql.Raw("TRUE") : Sql.Join(" AND ", conditions.Select(Of));
 
     private Sql Of(RunCondition condition)
     {
         var test = condition switch
         {
-            RunCondition.Terms terms => Terms(terms.Any),
-            RunCondition.Statuses statuses when ByTerms && postgres => Terms([
+            RunCondition.Terms terms => search.HasAnyTerm(terms.Any),
+            RunCondition.Statuses statuses when ByTerms && search.HasIndexes => search.HasAnyTerm([
                 .. statuses.Any.Select(status => RunWords.Term("status", status)),
             ]),
             RunCondition.Statuses { Any: [var status] } => (Sql)$"status = {status}",
@@ -41,25 +37,15 @@ internal sealed class RunFilterSql(SqlDialect dialect, DateTimeOffset now)
             RunCondition.Times times => Any(times.Any, span => Between(times.Column, span, Parameter)),
             RunCondition.Numbers numbers => Any(numbers.Any, span => Between(numbers.Column, span, Parameter)),
             RunCondition.Durations durations => Any(durations.Any, Duration),
-            RunCondition.Words { Id: { } id } words => Sql.Join(" OR ", [Words(words), Id(id)]),
-            RunCondition.Words words => Words(words),
+            RunCondition.Words { Id: { } id } words => Sql.Join(" OR ", [search.HasWords(words), Id(id)]),
+            RunCondition.Words words => search.HasWords(words),
             _ => throw new InvalidOperationException($"{condition.GetType().Name} has no SQL."),
         };
         // A comparison with null, such as the end time of a running run, counts as false.
-        var no = Sql.Raw(postgres ? "false" : "0");
-        return condition.Negated ? (Sql)$"NOT coalesce(({test}), {no})" : (Sql)$"({test})";
+        return condition.Negated ? (Sql)$"NOT coalesce(({test}), FALSE)" : (Sql)$"({test})";
     }
 
     private static Sql Any<T>(IReadOnlyList<T> alternatives, Func<T, Sql> of) => Sql.Join(" OR ", alternatives.Select(of));
-
-    private Sql Terms(IReadOnlyList<string> any)
-    {
-        if (postgres)
-            return any is [_] ? (Sql)$"tags @> {any}" : (Sql)$"tags && {any}";
-        // On SQLite the column is a JSON array, so the pattern is the term's JSON form.
-        string[] patterns = [.. any.Select(term => "%" + Escaped(JsonSerializer.Serialize(term)) + "%")];
-        return Any(patterns, pattern => $"tags LIKE {pattern} ESCAPE '^'");
-    }
 
     // The parent's id is renamed, so that the conditions on ids apply to it.
     private Sql Parents(IReadOnlyList<IdFragment> any)
@@ -78,16 +64,13 @@ internal sealed class RunFilterSql(SqlDialect dialect, DateTimeOffset now)
     }
 
     // Reads the source instead of the list's terms, so that it finds runs of earlier releases and calls of running steps.
-    private Sql Recorded(RunCondition.Recorded condition)
+    private static Sql Recorded(RunCondition.Recorded condition)
     {
         var (value, source) = condition.Field switch
         {
             "model" => (Sql.Raw("model"), (Sql)$"coordination.coord_v1_journal"),
             "tool" => (Sql.Raw("tool"), (Sql)$"coordination.coord_v1_journal WHERE kind IN ('intent', 'outcome')"),
-            _ => (
-                Sql.Raw(postgres ? "CAST(detail AS json) ->> 'reason'" : "detail ->> 'reason'"),
-                (Sql)$"coordination.coord_v1_history WHERE event IN ({Failures})"
-            ),
+            _ => (SqlFragments.JsonMember($"detail", "reason"), (Sql)$"coordination.coord_v1_history WHERE event IN ({Failures})"),
         };
         var matches = Any(condition.Any, Matches);
         // The subquery has no column run_id, so that name means the listed run.
@@ -95,7 +78,7 @@ internal sealed class RunFilterSql(SqlDialect dialect, DateTimeOffset now)
 
         Sql Matches(string name)
         {
-            var prefix = Escaped(name) + "@%";
+            var prefix = RunSearch.Escaped(name) + "@%";
             var orPrefix = Sql.If(condition.Field == "tool", $" OR name LIKE lower({prefix}) ESCAPE '^'");
             return $"name = lower({name}){orPrefix}";
         }
@@ -107,29 +90,9 @@ internal sealed class RunFilterSql(SqlDialect dialect, DateTimeOffset now)
         if (id.Begin.Length > 0)
             ends.Add($"run_id BETWEEN {id.Range.First} AND {id.Range.Last}");
         if (id.End.Length > 0)
-            ends.Add(EndsWith(id.End));
+            ends.Add(search.IdEndsWith(id.End));
         var test = Sql.Join(id.IsEither ? " OR " : " AND ", ends);
         return $"({test})";
-    }
-
-    // The suffix of an id is a prefix of the reversed id, which is indexed. 'g' sorts after every hexadecimal digit.
-    private Sql EndsWith(string digits)
-    {
-        var (pattern, first) = ("%" + digits, new string([.. digits.Reverse()]));
-        var last = first + "g";
-        return postgres ? (Sql)$"{ReversedId} BETWEEN {first} AND {last}" : (Sql)$"replace(run_id, '-', '') LIKE {pattern}";
-    }
-
-    private Sql Words(RunCondition.Words words)
-    {
-        if (!postgres)
-        {
-            var pattern = "% " + Escaped(words.Plain) + (words.Whole ? " %" : "%");
-            return $"(' ' || search || ' ') LIKE {pattern} ESCAPE '^'";
-        }
-        var quoted = words.Plain.Split(' ').Select(word => $"'{word}'").ToList();
-        var query = string.Join(" <-> ", quoted) + (words.Whole ? "" : ":*");
-        return $"search @@ to_tsquery('simple', {query})";
     }
 
     private static Sql Between<T>(string column, Interval<T> span, Func<T, Sql> parameter)
@@ -160,9 +123,4 @@ internal sealed class RunFilterSql(SqlDialect dialect, DateTimeOffset now)
         var (ended, running) = (Between("duration_ms", span, Parameter), Between("accepted_at", began, Parameter));
         return $"(ended_at IS NOT NULL AND {ended}) OR (ended_at IS NULL AND {running})";
     }
-
-    private static string Escaped(string text) =>
-        text.Replace("^", "^^", StringComparison.Ordinal)
-            .Replace("%", "^%", StringComparison.Ordinal)
-            .Replace("_", "^_", StringComparison.Ordinal);
 }

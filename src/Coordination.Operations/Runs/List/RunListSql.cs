@@ -17,9 +17,11 @@ internal sealed class RunListSql(SqlDialect dialect, IReadOnlyList<RunCondition>
     /// <summary>Gathering more rows than this takes longer than scanning <see cref="WideWindow"/>.</summary>
     public const int Frequent = 40_000;
 
+    private readonly RunSearch search = RunSearch.Of(dialect);
+
     /// <summary>Whether an index has the rows of this filter in this order.</summary>
     public bool IsIndexed(RunSort sort) =>
-        dialect.IsSqlite
+        !search.HasIndexes
         || RunOrder.Others(conditions, sort.Column) is []
         || (sort.Column == "accepted_at" && RunOrder.Others(conditions, sort.Column) is [RunCondition.Statuses]);
 
@@ -53,7 +55,7 @@ internal sealed class RunListSql(SqlDialect dialect, IReadOnlyList<RunCondition>
         var (order, beyond) = (OrderBy(sort.Column, sort), Beyond(sort, after));
         if (
             strategy == PageStrategy.Ordered
-            && !dialect.IsSqlite
+            && search.HasIndexes
             && RunOrder.Others(conditions, sort.Column) is [RunCondition.Statuses { Any: [_, _, ..] several }]
         )
         {
@@ -90,9 +92,7 @@ internal sealed class RunListSql(SqlDialect dialect, IReadOnlyList<RunCondition>
         var beyond = Beyond(sort, after);
         var ended = Filtered(filter, sort, $" AND ended_at IS NOT NULL{beyond}", limit, strategy, window);
         var (matches, runningBeyond) = (filter.All(conditions), after is null ? Sql.Empty : RunningBeyond(sort, after));
-        var elapsed = dialect.IsSqlite
-            ? (Sql)$"({asOf} - accepted_at) / 1000"
-            : (Sql)$"CAST(floor(extract(epoch FROM CAST({asOf} AS timestamptz) - accepted_at) * 1000) AS bigint)";
+        var elapsed = dialect.MillisecondsBetween($"accepted_at", asOf);
         var byStart = Sql.Raw($"ORDER BY accepted_at {(sort.Descending ? "ASC" : "DESC")}, run_id {sort.Direction}");
         var order = OrderBy("sort_key", sort);
         return $"""

@@ -1,26 +1,36 @@
 using System.Text.Json.Nodes;
 using Coordination.Persistence;
 
-namespace Coordination.Sagas.Erasure;
+namespace Coordination.Sagas.Schema;
 
-/// <summary>Removes a tree's content from the monitor's tables, except the audit log.</summary>
+/// <summary>Removes the content of runs and ballots from the monitor's tables, except the audit log. It also runs in programs without a monitor.</summary>
 internal static class MonitorErasure
 {
     // An arbitrary key, shared by all versions of this program.
     private const long Lock = 0x6D6F6E2D657261; // "mon-era"
 
-    /// <summary>Reads the tree's old content, and adds the writes to the unit of work.</summary>
-    public static async Task EraseAsync(IUnitOfWork work, ErasureTree tree, CancellationToken cancellationToken)
+    private static readonly Sql NoTags = Sql.Of(dialect => dialect.IsSqlite ? "'[]'" : "'{}'");
+    private static readonly Sql RandomId = Sql.Of(dialect => dialect.IsSqlite ? "hex(randomblob(16))" : "gen_random_uuid()");
+
+    /// <summary>Reads the old content, and adds the writes to the unit of work.</summary>
+    public static async Task EraseAsync(
+        IUnitOfWork work,
+        IReadOnlyList<Guid> runs,
+        IReadOnlyList<Guid> ballots,
+        string? tenant,
+        CancellationToken cancellationToken
+    )
     {
-        Sql ids = $"{tree.Ids:in}";
+        if (work.Dialect.OneAtATime(Lock) is { } exclusive)
+            work.Execute(exclusive);
+        Sql ids = $"{runs.Concat(ballots):in}";
         Sql[] writes =
         [
-            .. work.Dialect.IsSqlite ? [] : new Sql[] { $"SELECT pg_advisory_xact_lock({Lock})" },
             OfRunList(ids),
             .. OfNotices(ids),
             .. OfUnattributedNotices(),
-            .. await OfUsageAsync(work, tree, cancellationToken),
-            .. await OfSelectionsAsync(work, tree, cancellationToken),
+            .. await OfUsageAsync(work, ids, tenant, cancellationToken),
+            .. await OfSelectionsAsync(work, runs, cancellationToken),
         ];
         foreach (var write in writes)
             work.Execute(write);
@@ -40,15 +50,12 @@ internal static class MonitorErasure
     public static Sql AmongErased(IEnumerable<Guid> ids) => $"IN (SELECT id FROM coordination.erasure WHERE id {ids:in})";
 
     /// <summary>Clears rows of the run list. The history's entry <c>erased</c> makes the projector restore the search terms that remain.</summary>
-    public static Sql OfRunList(Sql ids)
-    {
-        var noTags = Sql.Of(dialect => dialect.IsSqlite ? "'[]'" : "'{}'");
-        return $"""
+    public static Sql OfRunList(Sql ids) =>
+        $"""
             UPDATE coordination.monitor_run SET requester = {Erased.Text}, business_scope = NULL, failed_detail = NULL, waits_for = NULL, stuck = NULL,
-              marks = NULL, tags = {noTags}, search = ''
+              marks = NULL, tags = {NoTags}, search = ''
             WHERE run_id {ids}
             """;
-    }
 
     /// <summary>Clears the alerts that quote these runs or ballots.</summary>
     public static IEnumerable<Sql> OfNotices(Sql ids)
@@ -76,9 +83,8 @@ internal static class MonitorErasure
     /// <summary>
     /// A row sums a requester's runs of one plan and day, so all of them lose the requester. Its id is a hash of the requester, and changes too.
     /// </summary>
-    private static async Task<IEnumerable<Sql>> OfUsageAsync(IUnitOfWork work, ErasureTree tree, CancellationToken cancellationToken)
+    private static async Task<IEnumerable<Sql>> OfUsageAsync(IUnitOfWork work, Sql ids, string? tenant, CancellationToken cancellationToken)
     {
-        Sql ids = $"{tree.Ids:in}";
         // The name is null if retention has deleted the run.
         var subjects = await work.QueryAsync(
             $"""
@@ -101,7 +107,6 @@ internal static class MonitorErasure
             cancellationToken
         );
         var (after, last) = periods[0];
-        var newId = Sql.Of(dialect => dialect.IsSqlite ? "hex(randomblob(16))" : "gen_random_uuid()");
         // A pass of the usage feed commits only if the version is still the one that it read.
         List<Sql> writes = [$"UPDATE coordination.monitor_usage_feed SET version = version + 1 WHERE id = 1"];
         foreach (var (requester, name) in subjects.Where(subject => subject.Requester != Erased.Text))
@@ -109,9 +114,9 @@ internal static class MonitorErasure
             var ofPlan = Sql.If(name is not null, $" AND run_name = {name}");
             writes.Add(
                 $"""
-                UPDATE coordination.monitor_usage SET requester = {Erased.Text}, id = {newId}
+                UPDATE coordination.monitor_usage SET requester = {Erased.Text}, id = {RandomId}
                 WHERE substr(requester, 1, 200) = substr({requester}, 1, 200) AND day > {after} AND day <= {last}
-                  AND requester = {requester} AND tenant = {tree.Tenant}{ofPlan}
+                  AND requester = {requester} AND tenant = {tenant}{ofPlan}
                 """
             );
         }
@@ -119,14 +124,18 @@ internal static class MonitorErasure
     }
 
     /// <summary>Replaces the queries by which earlier operations selected the runs. An erasure stores only a keyed hash of its query.</summary>
-    private static async Task<IEnumerable<Sql>> OfSelectionsAsync(IUnitOfWork work, ErasureTree tree, CancellationToken cancellationToken)
+    private static async Task<IEnumerable<Sql>> OfSelectionsAsync(
+        IUnitOfWork work,
+        IReadOnlyList<Guid> runs,
+        CancellationToken cancellationToken
+    )
     {
         // A target begins with {"run":" and the run's id.
-        var runs = tree.Runs.Select(run => run.ToString());
+        var targets = runs.Select(run => run.ToString());
         var operations = await work.QueryAsync(
             $"""
             SELECT id, request FROM coordination.monitor_operation
-            WHERE kind <> 'run.erase' AND id IN (SELECT operation_id FROM coordination.monitor_operation_item WHERE substr(target, 9, 36) {runs:in})
+            WHERE kind <> 'run.erase' AND id IN (SELECT operation_id FROM coordination.monitor_operation_item WHERE substr(target, 9, 36) {targets:in})
             """,
             row => (Id: row.Id("id"), Request: JsonNode.Parse(row.Text("request"))!),
             cancellationToken

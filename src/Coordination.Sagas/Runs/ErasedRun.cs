@@ -1,9 +1,8 @@
 using System.Collections.Frozen;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Locks;
-using Coordination.Sagas.Runs;
 
-namespace Coordination.Sagas.Erasure;
+namespace Coordination.Sagas.Runs;
 
 /// <summary>What stays of a run. Each function lists what it keeps, so a member that a later release adds is erased.</summary>
 internal static class ErasedRun

@@ -1,9 +1,9 @@
 using System.Text.Json;
 using Coordination.Persistence;
 
-namespace Coordination.Sagas.Erasure;
+namespace Coordination.Client;
 
-/// <summary>Erases what workers have stored for a run or ballot: its journal, the scopes of its effects, and the commands in its claims.</summary>
+/// <summary>Erases the journal of a run or ballot, and the scopes of its effects.</summary>
 internal static class JournalErasure
 {
     private const int PageSize = 200;
@@ -41,7 +41,6 @@ internal static class JournalErasure
                 $"UPDATE coordination.erasure SET journal_fault = {fault}, journal_hash_before = {before}, journal_hash_after = {after} WHERE id = {id}"
             );
         work.Execute($"UPDATE coordination.effect SET scope = '', args_hash = '' WHERE run_id = {id}");
-        work.Execute(ErasedClaims.Clear(id));
         return fault;
     }
 

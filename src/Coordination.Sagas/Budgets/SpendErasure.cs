@@ -1,7 +1,7 @@
 using Coordination.Persistence;
 using Coordination.Workers;
 
-namespace Coordination.Sagas.Erasure;
+namespace Coordination.Sagas.Runs;
 
 /// <summary>Moves spend from its requester to the requester "erased". Every total stays the same.</summary>
 internal static class SpendErasure
@@ -12,21 +12,27 @@ internal static class SpendErasure
     private static readonly Sql OrAdd =
         $"ON CONFLICT (day, tenant, team, agent_type, owner, requester, model) DO UPDATE SET {Each(sum => $"{sum} = sums.{sum} + excluded.{sum}")}";
 
-    /// <summary>Moves the tree's settled calls. The ledger settles the others later, under the new requester.</summary>
-    public static async Task EraseAsync(IUnitOfWork work, ErasureTree tree, bool hasBallots, CancellationToken cancellationToken)
+    /// <summary>Moves the settled calls of runs and ballots. The ledger settles the others later, under the new requester.</summary>
+    public static async Task EraseAsync(
+        IUnitOfWork work,
+        IReadOnlyList<Guid> runs,
+        IReadOnlyList<Guid> ballots,
+        string? tenant,
+        CancellationToken cancellationToken
+    )
     {
-        Sql these = $"{tree.Ids:in}";
+        Sql these = $"{runs.Concat(ballots):in}";
         work.Execute($"UPDATE coordination.run_chain SET requester = {Erased.Text} WHERE run_id {these}");
-        work.Execute($"UPDATE coordination.budget SET changed_by = {Erased.Text} WHERE id {tree.Runs.Select(BudgetRules.OfRun):in}");
+        work.Execute($"UPDATE coordination.budget SET changed_by = {Erased.Text} WHERE id {runs.Select(BudgetRules.OfRun):in}");
         if (await work.QueryAsync($"SELECT 1 FROM coordination.spend WHERE run_id {these} LIMIT 1", _ => 1, cancellationToken) is [])
             return;
 
         await new BudgetTable(work.Dialect).LockLedgerAsync(work, cancellationToken);
-        Sql ofBallot = $"(SELECT b.requester FROM coordination.ballot b WHERE b.ballot_id = s.run_id),";
         var calls = await work.QueryAsync(
             $"""
             SELECT s.at, s.agent_type, s.model, s.usd, s.tokens, s.charged_usd, s.charged_tokens, s.accuracy,
-              COALESCE(c.requester, r.requester, {Sql.If(hasBallots, ofBallot)} {Erased.Text}) AS requester
+              COALESCE(c.requester, r.requester, (SELECT b.requester FROM coordination.ballot b WHERE b.ballot_id = s.run_id),
+                {Erased.Text}) AS requester
             FROM coordination.spend s LEFT JOIN coordination.run_chain c ON c.run_id = s.run_id LEFT JOIN coordination.run r ON r.run_id = s.run_id
             WHERE s.run_id {these} AND s.settled
             """,
@@ -38,14 +44,14 @@ internal static class SpendErasure
                         Requester: row.Text("requester"),
                         Model: row.TextOrNull("model") ?? "unknown"
                     ),
-                    Spend: Runs.SpendLedger.SpendOf(row)
+                    Spend: SpendLedger.SpendOf(row)
                 ),
             cancellationToken
         );
         foreach (var group in calls.Where(call => call.Axes.Requester != Erased.Text).GroupBy(call => call.Axes, call => call.Spend))
         {
             var (day, agent, requester, model) = group.Key;
-            Sql rows = $"day = {day} AND tenant = {tree.Tenant} AND agent_type = {agent} AND requester = {requester} AND model = {model}";
+            Sql rows = $"day = {day} AND tenant = {tenant} AND agent_type = {agent} AND requester = {requester} AND model = {model}";
             await MoveAsync(work, rows, group.Aggregate(Spend.None, (sum, call) => sum.Plus(call)), cancellationToken);
         }
     }
@@ -83,8 +89,8 @@ internal static class SpendErasure
             work.Execute(
                 $"""
                 {Insert} SELECT day, tenant, team, agent_type, owner, {requester}, model,
-                  {sign * spend.MicroUsd}, {sign * spend.Tokens}, {sign * spend.Calls}, {sign * spend.UnknownCalls}, {sign
-                    * spend.EstimatedCalls}
+                  {sign * spend.MicroUsd}, {sign * spend.Tokens}, {sign * spend.Calls},
+                  {sign * spend.UnknownCalls}, {sign * spend.EstimatedCalls}
                 FROM coordination.spend_day WHERE {rows} {OrAdd}
                 """
             );
