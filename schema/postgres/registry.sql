@@ -14,8 +14,6 @@ CREATE TABLE coordination.agent_instance (
     compensates boolean NOT NULL,
     last_seen_at timestamp with time zone NOT NULL,
     interval_ms bigint,
-    library_version text,
-    library_seen_at timestamp with time zone,
     CONSTRAINT pk_agent_instance PRIMARY KEY (agent_type, instance)
 ) WITH (fillfactor=70);
 

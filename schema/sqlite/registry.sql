@@ -14,8 +14,6 @@ CREATE TABLE "agent_instance" (
     "compensates" INTEGER NOT NULL,
     "last_seen_at" INTEGER NOT NULL,
     interval_ms INTEGER,
-    library_version TEXT,
-    library_seen_at INTEGER,
     CONSTRAINT "pk_agent_instance" PRIMARY KEY ("agent_type", "instance")
 );
 

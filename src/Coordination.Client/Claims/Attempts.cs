@@ -139,11 +139,7 @@ internal sealed partial class Attempts(IUnitOfWorkFactory units, Func<IEnumerabl
         );
 
     /// <summary>Wakes the steps that wait for the key when the unit of work commits.</summary>
-    public ValueTask WakeAsync(IUnitOfWork work, WakeKey key, CancellationToken cancellationToken)
-    {
-        work.Execute(key.Wake(sql));
-        return ValueTask.CompletedTask;
-    }
+    public void Wake(IUnitOfWork work, WakeKey key) => work.Execute(key.Wake(sql));
 
     /// <summary>Stores a command as an open claim for any worker of its type, in case its message was lost.</summary>
     public void LeaveForAnyone(IUnitOfWork work, IStepMessage command, string agentType, Envelope envelope)

@@ -37,14 +37,6 @@ internal static class SqliteFeedSql
                 (SELECT own.run_id FROM run own WHERE own.run_id = {watched}), (SELECT j.joined_run_id FROM run_join j WHERE j.run_id = {watched}))
             """;
 
-    /// <summary>The step of a claim, if the claim is open at this epoch and executes the step forward.</summary>
-    public static Sql Claimed(Guid claim, long epoch) =>
-        $"""
-            SELECT COALESCE(tree.root_run_id, c.run_id) AS root_id, c.run_id, c.step_id, c.attempt
-            FROM step_claim c LEFT JOIN run_child tree ON tree.run_id = c.run_id
-            WHERE c.id = {claim} AND c.epoch = {epoch} AND c.state = 'open' AND NOT c.compensating
-            """;
-
     /// <summary>Whether a run of the tree has changed since it was copied, and whether one waits for a ballot.</summary>
     public static Sql State(Guid root) =>
         $"""
@@ -83,8 +75,7 @@ internal static class SqliteFeedSql
                 SELECT DISTINCT w.run_id, w.step_id, w.at, e.name, CASE WHEN w.stale THEN 'replaced' ELSE 'dropped' END AS type, CASE WHEN w.stale THEN '' END AS text
                 FROM (
                     SELECT h.run_id, h.step_id, h.at, s.closed,
-                        h.type = 'step-completed' AND (s.attempt <> h.attempt OR EXISTS (SELECT 1 FROM step_claim c
-                        WHERE c.run_id = s.run_id AND c.step_id = s.step_id AND c.attempt = s.attempt AND NOT c.compensating AND c.epoch > s.epoch)) AS stale
+                        h.type = 'step-completed' AND (s.attempt <> h.attempt OR {SqliteFeedClaims.WasTakenOver}) AS stale
                     FROM {EndedWriters(root)}) w
                 LEFT JOIN feed_event e ON w.stale AND e.run_id = w.run_id AND e.step_id = w.step_id AND e.type IN {OfTexts} AND e.name IS NOT NULL
                 WHERE CASE WHEN w.stale THEN e.name IS NOT NULL ELSE NOT w.closed END) n

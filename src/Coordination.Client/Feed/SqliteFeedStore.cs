@@ -47,7 +47,7 @@ internal sealed class SqliteFeedStore(IUnitOfWorkFactory units) : FeedStore
         await using var work = units.Create(alone: true);
         foreach (var write in writes)
         {
-            if (await work.QueryAsync(SqliteFeedSql.Claimed(write.Claim, write.Epoch), ReadStep, cancellationToken) is not [var step])
+            if (await work.QueryAsync(SqliteFeedClaims.Claimed(write.Claim, write.Epoch), ReadStep, cancellationToken) is not [var step])
             {
                 continue;
             }
@@ -76,7 +76,7 @@ internal sealed class SqliteFeedStore(IUnitOfWorkFactory units) : FeedStore
     }
 
     public override async Task<IReadOnlyList<TextChange>> TextsAsync(Guid claim, long epoch, CancellationToken cancellationToken) =>
-        await units.QueryAsync(SqliteFeedSql.Claimed(claim, epoch), ReadStep, cancellationToken) is [var step]
+        await units.QueryAsync(SqliteFeedClaims.Claimed(claim, epoch), ReadStep, cancellationToken) is [var step]
             ? await units.QueryAsync(SqliteFeedSql.Texts(step), ReadChange, cancellationToken)
             : [];
 

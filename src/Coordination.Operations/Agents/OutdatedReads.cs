@@ -1,4 +1,5 @@
 using Coordination.Persistence;
+using Coordination.Sagas.Registry;
 using Npgsql;
 
 namespace Coordination.Operations;
@@ -29,26 +30,26 @@ internal static class OutdatedReads
     {
         try
         {
-            return await QueryAsync($"interval_ms, library_version, library_seen_at");
+            return await QueryAsync($"i.interval_ms, r.owner AS library_version", WorkerReleases.Join);
         }
-        catch (PostgresException error) when (error.SqlState == PostgresErrorCodes.UndefinedColumn)
+        catch (PostgresException error) when (error.SqlState is PostgresErrorCodes.UndefinedColumn or PostgresErrorCodes.UndefinedTable)
         {
-            return await QueryAsync($"NULL AS interval_ms, NULL AS library_version, NULL AS library_seen_at");
+            return await QueryAsync($"NULL AS interval_ms, NULL AS library_version", Sql.Empty);
         }
 
-        Task<IReadOnlyList<StoredAnnouncement>> QueryAsync(Sql laterColumns) =>
+        Task<IReadOnlyList<StoredAnnouncement>> QueryAsync(Sql laterColumns, Sql join) =>
             queries.QueryAsync(
                 $"""
-                SELECT agent_type, instance, last_seen_at, {laterColumns} FROM coordination.agent_instance
-                ORDER BY last_seen_at DESC LIMIT {MaxInstances}
+                SELECT i.agent_type, i.instance, i.last_seen_at, {laterColumns} FROM coordination.agent_instance i {join}
+                ORDER BY i.last_seen_at DESC LIMIT {MaxInstances}
                 """,
                 row => new StoredAnnouncement(
                     row.Text("agent_type"),
                     row.Text("instance"),
                     row.Time("last_seen_at"),
                     row.LongOrNull("interval_ms"),
-                    IsVersioned: row.TimeOrNull("library_seen_at") == row.Time("last_seen_at"),
-                    row.TextOrNull("library_version")
+                    IsVersioned: !row.IsNull("library_version"),
+                    row.TextOrNull("library_version") is { Length: > 0 } version ? version : null
                 ),
                 cancellationToken
             );

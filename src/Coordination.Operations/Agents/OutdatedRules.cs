@@ -5,7 +5,7 @@ namespace Coordination.Operations;
 /// <param name="Instance">The worker's process.</param>
 /// <param name="At">When a host stored the announcement.</param>
 /// <param name="IntervalMs">The announced interval.</param>
-/// <param name="IsVersioned">The host was of 0.5 or later. An earlier host leaves the version of a previous announcement in the row.</param>
+/// <param name="IsVersioned">The host was of 0.5 or later.</param>
 /// <param name="LibraryVersion">The oldest release that sends such an announcement; null for 0.1 and for workers without the library.</param>
 internal sealed record StoredAnnouncement(
     string AgentType,

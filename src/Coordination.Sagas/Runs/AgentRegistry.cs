@@ -21,6 +21,7 @@ internal sealed class AgentRegistry(ILogger<AgentRegistry> logger) : IConsumer<A
         var agent = context.Message;
         StoreType(work, agent);
         StoreInstance(work, agent);
+        WorkerReleases.Store(work, agent, ForgetAfter);
         foreach (var deprecation in agent.Deprecations ?? [])
             ContractStore.Announce(work, agent.AgentType, deprecation);
         foreach (var (name, schemas) in agent.Schemas ?? ReadOnlyDictionary<string, ContractSchemas>.Empty)
@@ -83,28 +84,14 @@ internal sealed class AgentRegistry(ILogger<AgentRegistry> logger) : IConsumer<A
         var contracts = JsonSerializer.Serialize(agent.Contracts, RunJson.Default.IReadOnlyListString);
         work.Execute(
             $"""
-            INSERT INTO coordination.agent_instance
-              (agent_type, instance, build, contracts, compensates, interval_ms, last_seen_at, library_version, library_seen_at)
-            SELECT {agent.AgentType}, {agent.Instance}, {agent.Build}, {contracts}, {agent.Compensates}, {agent.IntervalMs}, clock.at,
-              {LibraryVersionOf(agent)}, clock.at
-            FROM (SELECT {Sql.Now} AS at) clock WHERE TRUE
+            INSERT INTO coordination.agent_instance (agent_type, instance, build, contracts, compensates, interval_ms, last_seen_at)
+            VALUES ({agent.AgentType}, {agent.Instance}, {agent.Build}, {contracts}, {agent.Compensates}, {agent.IntervalMs}, {Sql.Now})
             ON CONFLICT (agent_type, instance) DO UPDATE SET build = excluded.build, contracts = excluded.contracts,
-              compensates = excluded.compensates, interval_ms = excluded.interval_ms, last_seen_at = excluded.last_seen_at,
-              library_version = excluded.library_version, library_seen_at = excluded.library_seen_at
+              compensates = excluded.compensates, interval_ms = excluded.interval_ms, last_seen_at = excluded.last_seen_at
             """
         );
         work.Execute(
             $"DELETE FROM coordination.agent_instance WHERE agent_type = {agent.AgentType} AND last_seen_at < {-ForgetAfter:fromNow}"
         );
     }
-
-    /// <summary>The announced release, or else the oldest one whose workers always send these members.</summary>
-    private static string? LibraryVersionOf(AgentAnnounced agent) =>
-        agent switch
-        {
-            { LibraryVersion: { } announced } => announced,
-            { Claims: true, Calls: not null, IntervalMs: not null } => "0.3",
-            { Claims: true, Calls: not null } => "0.2",
-            _ => null,
-        };
 }

@@ -87,7 +87,7 @@ public sealed class RunDriver
                 mail.Later(work, cause, team, submission, delay);
                 break;
             case SubmissionVerdict.Reject(var problems):
-                await RejectAsync(submission.RunId, submission.Parent, problems, delivery, span);
+                Reject(submission.RunId, submission.Parent, problems, delivery, span);
                 break;
         }
     }
@@ -101,7 +101,7 @@ public sealed class RunDriver
         var (rerun, submitter, faults) = await RerunStore.CheckAsync(request, delivery);
         if (rerun is null)
         {
-            await RejectAsync(request.RunId, parent: null, faults, delivery, span);
+            Reject(request.RunId, parent: null, faults, delivery, span);
             return;
         }
         // An operator's rerun belongs to the team that submitted the source, and has that team's rights.
@@ -124,24 +124,24 @@ public sealed class RunDriver
                     Path = "sourceRunId",
                     Message = $"Run {running} has the same requester and business scope, and has not ended. Wait for it, or cancel it.",
                 };
-                await RejectAsync(request.RunId, parent: null, [conflict], delivery, span);
+                Reject(request.RunId, parent: null, [conflict], delivery, span);
                 break;
             case SubmissionVerdict.Defer(var delay):
                 mail.Later(delivery.Work, delivery.Cause, delivery.Team, request, delay);
                 break;
             case SubmissionVerdict.Reject(var problems):
-                await RejectAsync(request.RunId, parent: null, problems, delivery, span);
+                Reject(request.RunId, parent: null, problems, delivery, span);
                 break;
         }
     }
 
-    private async ValueTask RejectAsync(Guid runId, RunParent? parent, List<Problem> problems, RunDelivery delivery, Activity? span)
+    private void Reject(Guid runId, RunParent? parent, List<Problem> problems, RunDelivery delivery, Activity? span)
     {
         var (work, cause, team, _) = delivery;
         span?.SetError(problems[0].Code);
         store.Refused(work, runId, cause, team, problems);
         mail.Refused(work, cause, runId, problems);
-        await writer.NotifyEndAsync(runId, parent, delivery);
+        writer.NotifyEnd(runId, parent, delivery);
         metrics.Refused(problems[0].Code);
         logger.RunRefused(runId, problems[0].Code, problems.Count, problems[0].Message);
     }
@@ -205,7 +205,7 @@ public sealed class RunDriver
                 mail.Joined(work, cause, runId, runId);
                 break;
             case SubmitRun:
-                await RejectAsync(runId, parent: null, [ErasedRuns.Conflict(runId, at)], delivery, span: null);
+                Reject(runId, parent: null, [ErasedRuns.Conflict(runId, at)], delivery, span: null);
                 break;
             case UndoRun:
                 throw new MessageRefusedException(ReasonCode.AdmissionDenied, ErasureTime.NoUndo(runId, at));

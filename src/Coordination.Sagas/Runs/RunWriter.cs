@@ -75,7 +75,7 @@ internal sealed class RunWriter(
                 LogEnd(next);
             if (TurnContract.IsIn(next.Plan))
                 await ConversationTurns.RunEndedAsync(next, mail, delivery);
-            await NotifyEndAsync(next.RunId, ParentOf(saga), delivery);
+            NotifyEnd(next.RunId, ParentOf(saga), delivery);
         }
         work.OnCommitted(() => Failpoint.Hit(Failpoints.SagaCommitted));
         if (decision.Actions.Any(action => action is RunAction.SetTimer { Timer.Kind: RunTimerKind.Retry }))
@@ -86,11 +86,11 @@ internal sealed class RunWriter(
     }
 
     /// <summary>Wakes the parent step that waits for the run, and the clients in this process that do.</summary>
-    public async ValueTask NotifyEndAsync(Guid runId, RunParent? parent, RunDelivery delivery)
+    public void NotifyEnd(Guid runId, RunParent? parent, RunDelivery delivery)
     {
         if (parent is { Call: not null })
         {
-            await claims.WakeAsync(delivery.Work, new WakeKey.Step(parent.RunId, parent.StepId), delivery.Token);
+            claims.Wake(delivery.Work, new WakeKey.Step(parent.RunId, parent.StepId));
             delivery.Work.OnCommitted(ends.Wake);
         }
         delivery.Work.OnCommitted(() => ends.Tell(runId));

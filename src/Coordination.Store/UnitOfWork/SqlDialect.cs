@@ -93,11 +93,4 @@ public abstract class SqlDialect
 
     /// <summary>Whether statements must use SQLite's syntax. The simulation uses it for several processes, which are not <see cref="IsEmbedded"/>.</summary>
     internal virtual bool IsSqlite => false;
-
-    /// <summary>Builds a query that returns one row if the table exists, and none otherwise.</summary>
-    internal Statement TableExists(string table) =>
-        new(
-            IsSqlite ? "SELECT 1 FROM sqlite_master WHERE name = @table" : "SELECT 1 WHERE to_regclass(@table) IS NOT NULL",
-            ("table", Table(table), ColumnKind.Text)
-        );
 }

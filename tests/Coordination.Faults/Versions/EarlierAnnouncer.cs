@@ -7,8 +7,11 @@ namespace Coordination.Faults.Versions;
 /// <summary>A worker announces itself to a host, and one of them is of an earlier release.</summary>
 public static class EarlierAnnouncer
 {
-    private const string Stored =
-        "SELECT library_version, library_seen_at IS NOT DISTINCT FROM last_seen_at FROM coordination.agent_instance WHERE agent_type = 'errands'";
+    private const string Stored = """
+        SELECT NULLIF(r.owner, ''), r.owner IS NOT NULL FROM coordination.agent_instance i
+        LEFT JOIN coordination.monitor_turn r ON r.name = 'worker errands ' || i.instance AND r.until_at = i.last_seen_at
+        WHERE i.agent_type = 'errands'
+        """;
 
     /// <summary>Returns what the host has stored about the worker's release.</summary>
     /// <param name="earlier"><c>host</c> or <c>worker</c>.</param>

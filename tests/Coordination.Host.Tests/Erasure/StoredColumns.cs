@@ -69,7 +69,7 @@ internal static class StoredColumns
         __migrations_runs: MigrationId ProductVersion
         __migrations_workers: MigrationId ProductVersion
         agent_contract: agent_type contract
-        agent_instance: agent_type instance build contracts library_version
+        agent_instance: agent_type instance build contracts
         agent_order: agent_type tenant
         agent_type: agent_type contact owner purpose tools mcp_servers
         backend: name settings changed_by

@@ -122,8 +122,8 @@ public sealed class When_processes_are_outdated : IAsyncLifetime
     {
         await owner.ReadAsync(
             """
-            ALTER TABLE coordination.agent_instance DROP library_version, DROP library_seen_at;
-            DELETE FROM coordination.__migrations_runs WHERE "MigrationId" LIKE '%LibraryVersions'
+            ALTER TABLE coordination.agent_instance DROP interval_ms CASCADE;
+            DELETE FROM coordination.__migrations_runs WHERE "MigrationId" LIKE '%Registry'
             """
         );
         await owner.ReadAsync($"{AnnouncementStoredBy04}; {HeartbeatOf04}");

@@ -1,2 +1,0 @@
---- Records each worker's release. Hosts up to 0.4 update only last_seen_at, so the version is current only while both times are equal.
-ALTER TABLE coordination.agent_instance ADD COLUMN library_version text, ADD COLUMN library_seen_at timestamptz;
