@@ -51,6 +51,9 @@ public sealed class World : IAsyncDisposable
     public static Task<World> WithUndisturbedBrokerAsync(CancellationToken ct) =>
         StartAsync(Broker.UndisturbedAsync(ct), SharesPostgres ? TestServers.Postgres(ct) : StartOwnPostgresAsync(ct), ct);
 
+    /// <summary>Has a broker of its own, because the node program of an earlier version knows only the default virtual host.</summary>
+    public static Task<World> ForEarlierVersionAsync(CancellationToken ct) => StartAsync(brokerNodes: 1, ct);
+
     /// <summary>A short form uses the database server of the test run. A long form needs one that vacuums its tables.</summary>
     private static bool SharesPostgres =>
         Environment.GetEnvironmentVariable("COORDINATION_TEST_POSTGRES") is { Length: > 0 }

@@ -54,7 +54,7 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
         var types = await AgentTypesAsync(scope, cancellationToken);
         await using var work = units.Create(alone: true);
         await table.LockLedgerAsync(work, cancellationToken);
-        var (now, found) = await table.LockAsync(work, [fresh.Id], cancellationToken);
+        var (now, found) = await BudgetTable.LockAsync(work, [fresh.Id], cancellationToken);
         // A budget that was removed and is set again must not repeat a revision, to which an alert or a held step may still refer.
         var budget = found is [var known]
             ? known
@@ -102,7 +102,7 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
     internal async Task RaiseAsync(IUnitOfWork work, string id, string by, decimal? usd, long? tokens, CancellationToken cancellationToken)
     {
         var more = BudgetArguments.Amounts(usd, tokens);
-        var budget = (await table.LockAsync(work, [id], cancellationToken)).Budgets is [var found]
+        var budget = (await BudgetTable.LockAsync(work, [id], cancellationToken)).Budgets is [var found]
             ? found
             : throw new ArgumentException(
                 $"There is no budget '{Text.Bounded(id ?? "", 100)}'. `coordination budgets list` shows the ids.",

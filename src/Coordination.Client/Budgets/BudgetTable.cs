@@ -23,7 +23,7 @@ internal sealed class BudgetTable(SqlDialect sql)
     }
 
     /// <summary>Locks those of the budgets that exist, and returns them in their current period, with the database clock after the locks.</summary>
-    public async Task<(DateTimeOffset Now, List<BudgetRow> Budgets)> LockAsync(
+    public static async Task<(DateTimeOffset Now, List<BudgetRow> Budgets)> LockAsync(
         IUnitOfWork work,
         IEnumerable<string> ids,
         CancellationToken cancellationToken,

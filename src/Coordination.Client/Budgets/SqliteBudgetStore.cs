@@ -39,7 +39,7 @@ internal sealed class SqliteBudgetStore(IUnitOfWorkFactory units) : BudgetStore(
         model = Text.Bounded(model, 100);
         var (ids, command) = (await CoveringAsync(claim, cancellationToken), claim.Command);
         await using var work = Units.Create(alone: true);
-        var (now, budgets) = await table.LockAsync(work, ids, cancellationToken);
+        var (now, budgets) = await BudgetTable.LockAsync(work, ids, cancellationToken);
         if (await work.QueryAsync(Attempts.IsOwned(claim), _ => 1, cancellationToken) is [])
         {
             throw new GuardFailedException(JournalStore.Fenced);

@@ -36,7 +36,7 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
         var parents = await ParentsAsync(work, batch, cancellationToken);
         var chains = await ChainsAsync(work, [.. batch.Select(call => call.ChainId).Distinct()], cancellationToken);
         var lockedRuns = await LockedRunsAsync(work, [.. batch.SelectMany(RunsOf).Distinct()], cancellationToken);
-        var (now, locked) = await budgets.LockAsync(work, ids, cancellationToken, skipLocked);
+        var (now, locked) = await BudgetTable.LockAsync(work, ids, cancellationToken, skipLocked);
         var blocked = skipLocked
             ? (await ExistingAsync(work, ids, cancellationToken)).Except(locked.Select(budget => budget.Id)).ToHashSet()
             : [];

@@ -23,10 +23,7 @@ public sealed class BallotSuite(BallotSettings settings, Action<string> tell)
             )
         );
         var logs = folder.CreateSubdirectory("logs").FullName;
-        // The node program of an earlier version knows the default virtual host only.
-        await using var world = await (
-            settings.Earlier is null ? World.WithUndisturbedBrokerAsync(ct) : World.StartAsync(brokerNodes: 1, ct)
-        );
+        await using var world = await (settings.Earlier is null ? World.WithUndisturbedBrokerAsync(ct) : World.ForEarlierVersionAsync(ct));
         var upgrade = new Upgrade(settings.Earlier, tell);
         await using var fleet = new BallotFleet(world, settings, logs, node => upgrade.ProgramOf(node) ?? planted);
         await fleet.MigrateAsync(ct);

@@ -26,10 +26,7 @@ public sealed class MatrixSuite(MatrixSettings settings, Action<string> tell)
             )
         );
         var logs = folder.CreateSubdirectory("logs").FullName;
-        // The node program of an earlier version knows the default virtual host only.
-        await using var world = await (
-            settings.Earlier is null ? World.WithUndisturbedBrokerAsync(ct) : World.StartAsync(brokerNodes: 1, ct)
-        );
+        await using var world = await (settings.Earlier is null ? World.WithUndisturbedBrokerAsync(ct) : World.ForEarlierVersionAsync(ct));
         var database = await world.NewOutsideDatabaseAsync(ct);
         await using var sink = NpgsqlDataSource.Create(database);
         var upgrade = new Upgrade(settings.Earlier, tell);

@@ -21,7 +21,7 @@ public static class EarlierAnnouncer
         var logs = Directory
             .CreateDirectory(Path.Combine(Suite.DefaultReports(), $"{TimeProvider.System.GetUtcNow():yyyyMMdd-HHmmss}-announcer", "logs"))
             .FullName;
-        await using var world = await World.WithUndisturbedBrokerAsync(ct);
+        await using var world = await World.ForEarlierVersionAsync(ct);
         await using var fleet = new MatrixFleet(
             world,
             new MatrixSettings(),

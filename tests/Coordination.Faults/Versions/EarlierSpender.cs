@@ -22,7 +22,7 @@ public static class EarlierSpender
         var logs = Directory
             .CreateDirectory(Path.Combine(Suite.DefaultReports(), $"{TimeProvider.System.GetUtcNow():yyyyMMdd-HHmmss}-spender", "logs"))
             .FullName;
-        await using var world = await World.WithUndisturbedBrokerAsync(ct);
+        await using var world = await World.ForEarlierVersionAsync(ct);
         await using var fleet = new MatrixFleet(
             world,
             new MatrixSettings(),

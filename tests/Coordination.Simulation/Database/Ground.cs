@@ -1,5 +1,4 @@
 using Coordination.Persistence;
-using Coordination.Sagas.Runs;
 using Coordination.Sagas.Schema;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
