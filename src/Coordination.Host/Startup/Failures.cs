@@ -31,7 +31,8 @@ internal static class Failures
             TeamRightException refused => new(ExitCode.Failed, refused.Message),
             PostgresException { SqlState: PostgresErrorCodes.InsufficientPrivilege } refused => new(
                 ExitCode.Failed,
-                $"The database user lacks a privilege: {refused.MessageText}. If these are a team's settings, use the host's instead."
+                $"The database user lacks a privilege: {refused.MessageText}. Run `migrate` as the owner of the tables, and grant "
+                    + "the tables that it adds to the other roles. If these are a team's settings, use the host's instead."
             ),
             PostgresException { SqlState: PostgresErrorCodes.DeadlockDetected or PostgresErrorCodes.LockNotAvailable } => new(
                 ExitCode.Failed,

@@ -28,7 +28,7 @@ internal sealed record OutdatedGroup(IReadOnlyList<OutdatedProcess> Members)
             ? $"A {Role} of release {only.Release} is outdated"
             : $"{Members.Count} {Role}s of release {Members[0].Release} are outdated";
 
-    public IEnumerable<string> Names => Members.Select(member => member.Name ?? "its name is unknown, because it sends no heartbeat");
+    public IEnumerable<string> Names => Members.Select(member => member.Name ?? "(unnamed, because it sends no heartbeat)");
 
     public static IEnumerable<OutdatedGroup> Of(IEnumerable<OutdatedProcess> processes) =>
         processes.GroupBy(process => (process.Role, process.Release)).Select(group => new OutdatedGroup([.. group]));
@@ -38,6 +38,6 @@ internal sealed record OutdatedGroup(IReadOnlyList<OutdatedProcess> Members)
         if (Members[0].NotEnforced is { Count: > 0 } certain)
             yield return $"Not enforced: {string.Join("; ", certain)}.";
         if (Members[0].PossiblyNotEnforced is { Count: > 0 } possible)
-            yield return $"Possibly not enforced: {string.Join("; ", possible)}.";
+            yield return $"Enforced by the latest of these releases, but not by all: {string.Join("; ", possible)}.";
     }
 }

@@ -30,18 +30,21 @@ internal static class OutdatedReads
     {
         try
         {
-            return await QueryAsync($"i.interval_ms, r.owner AS library_version", WorkerReleases.Join);
+            return await QueryAsync(
+                $"i.interval_ms, r.owner AS library_version",
+                $"{WorkerReleases.Join} UNION ALL {WorkerReleases.Overwritten}"
+            );
         }
         catch (PostgresException error) when (error.SqlState is PostgresErrorCodes.UndefinedColumn or PostgresErrorCodes.UndefinedTable)
         {
             return await QueryAsync($"NULL AS interval_ms, NULL AS library_version", Sql.Empty);
         }
 
-        Task<IReadOnlyList<StoredAnnouncement>> QueryAsync(Sql laterColumns, Sql join) =>
+        Task<IReadOnlyList<StoredAnnouncement>> QueryAsync(Sql laterColumns, Sql releases) =>
             queries.QueryAsync(
                 $"""
-                SELECT i.agent_type, i.instance, i.last_seen_at, {laterColumns} FROM coordination.agent_instance i {join}
-                ORDER BY i.last_seen_at DESC LIMIT {MaxInstances}
+                SELECT i.agent_type, i.instance, i.last_seen_at, {laterColumns} FROM coordination.agent_instance i {releases}
+                ORDER BY 3 DESC LIMIT {MaxInstances}
                 """,
                 row => new StoredAnnouncement(
                     row.Text("agent_type"),

@@ -20,6 +20,7 @@ internal sealed class AgentRegistry(ILogger<AgentRegistry> logger) : IConsumer<A
             throw new InvalidOperationException("The registry needs a unit of work: host it with AddRuns.");
         var agent = context.Message;
         StoreType(work, agent);
+        WorkerReleases.KeepUnversioned(work, agent);
         StoreInstance(work, agent);
         WorkerReleases.Store(work, agent, ForgetAfter);
         foreach (var deprecation in agent.Deprecations ?? [])

@@ -104,7 +104,7 @@ public sealed class When_processes_are_outdated : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_successor_with_the_same_name_is_not_named()
+    public async Task Hosts_that_take_turns_hide_no_process_and_a_successor_with_the_same_name_is_not_named()
     {
         await StartAsync();
         await AnnounceAsync(Of02("reused"));
@@ -113,8 +113,10 @@ public sealed class When_processes_are_outdated : IAsyncLifetime
 
         await HostPresence.RenewAsync(Units, "old-7", Cancel);
         await owner.ReadAsync(AnnouncementStoredBy04);
+        (await NamedAsync()).ShouldBe(["host 0.4 or earlier", "worker reused 0.2"]);
 
-        (await NamedAsync()).ShouldBe(["host 0.4 or earlier"]);
+        await AnnounceAsync(Of02("reused") with { LibraryVersion = ThisProcess.LibraryVersion });
+        await Eventually.Until(async () => await NamedAsync() is ["host 0.4 or earlier"], Soon, "only the host to be named", Cancel);
     }
 
     [Fact]
