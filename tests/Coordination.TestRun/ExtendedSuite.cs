@@ -40,7 +40,7 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
             "30,000 random histories of runs and ballots, and more cases of the other property tests",
             [
                 Marked("Sagas", "kind=counterexample").With(TestSize.Variable, "30000"),
-                Classes(EndToEnd, "Sealed_votes", "The_refund_case").With(TestSize.Variable, "30000"),
+                Classes(EndToEnd, "Sealed_votes", "The_refund_case", "Batches_and_the_pipeline").With(TestSize.Variable, "30000"),
                 Classes("Host", "When_a_policy_is_tried").With(TestSize.Variable, "30000"),
                 Classes("TestHost", "When_a_build_is_checked").With(TestSize.Variable, "30000"),
                 Classes("Models", "Any_conversation").With("COORDINATION_CONVERSATIONS", "15"),

@@ -31,15 +31,31 @@ internal sealed class CostMeter(NpgsqlDataSource server) : IAsyncDisposable
     public async Task<Cost> MeasureAsync(Func<Task> work)
     {
         var from = await FlushAsync();
-        var statements = await StatementsAsync();
+        await QueryAsync("select pg_stat_statements_reset()::text");
         var (allocated, cpu) = (GC.GetTotalAllocatedBytes(precise: true), Environment.CpuUsage.TotalTime);
         await work();
         await Task.Delay(Settle);
         (allocated, cpu) = (GC.GetTotalAllocatedBytes(precise: true) - allocated, Environment.CpuUsage.TotalTime - cpu);
-        statements = await StatementsAsync() - statements;
+        var statements = (await CallsAsync()).Sum(statement => statement.Calls);
         var to = await FlushAsync();
         var log = (long)(await QueryAsync($"select sum(record_size)::int8 from pg_get_wal_stats('{from}', '{to}')"))!;
         return new Cost(log, statements, allocated, cpu.TotalSeconds);
+    }
+
+    /// <summary>Lists the beginning of each statement since the last measurement began, the most frequent first.</summary>
+    public async Task<List<(string Text, long Calls)>> CallsAsync()
+    {
+        await using var command = server.CreateCommand(
+            """
+            select left(regexp_replace(trim(query), '\s+', ' ', 'g'), 60), sum(calls)::int8 from pg_stat_statements
+            join pg_database d on d.oid = dbid where datname <> current_database() group by 1 order by 2 desc
+            """
+        );
+        await using var reader = await command.ExecuteReaderAsync();
+        List<(string, long)> calls = [];
+        while (await reader.ReadAsync())
+            calls.Add((reader.GetString(0), reader.GetInt64(1)));
+        return calls;
     }
 
     /// <summary>Returns the log bytes of some work by the file that they change, without full-page images. Commits have the file 0.</summary>
@@ -71,14 +87,6 @@ internal sealed class CostMeter(NpgsqlDataSource server) : IAsyncDisposable
         await QueryAsync("select pg_logical_emit_message(true, 'growth', '')::text");
         return (string)(await QueryAsync("select pg_current_wal_flush_lsn()::text"))!;
     }
-
-    private async Task<long> StatementsAsync() =>
-        (long)
-            (
-                await QueryAsync(
-                    "select coalesce(sum(calls), 0)::int8 from pg_stat_statements join pg_database d on d.oid = dbid where datname <> current_database()"
-                )
-            )!;
 
     private async Task<object?> QueryAsync(string sql)
     {

@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Coordination.Bench.Growth;
 
-/// <summary>The write-ahead log of a small run among many, by table.</summary>
+/// <summary>What a small run among many costs, and its write-ahead log by table.</summary>
 internal static class FixedCost
 {
     public const string Name = "fixed";
@@ -23,9 +23,25 @@ internal static class FixedCost
         var plans = new[] { () => MeasuredRuns.Chain(5, Texts.Length), () => MeasuredRuns.OneStep(EffectUser.Type, 5) };
         var files = await FilesAsync(database);
         List<ILookup<string, (bool IsIndex, double Bytes)>> shapes = [];
+        var costs = new MarkdownTable($"per run, {InFlight} in flight", "statements>", "allocated MB>", "CPU ms>");
+        var statements = new MarkdownTable("statements per run of five steps>", "statement");
         foreach (var plan in plans)
         {
-            await runs.RepeatAsync(plan, InFlight, each: 1);
+            await runs.RepeatAsync(plan, InFlight, each);
+            var cost = await meter.MeasureAsync(() => runs.RepeatAsync(plan, InFlight, each));
+            double count = InFlight * each;
+            costs.Add(
+                plan == plans[0] ? "five steps" : "five effects",
+                $"{cost.Statements / count:0.0}",
+                $"{cost.AllocatedBytes / 1e6 / count:0.00}",
+                $"{cost.CpuSeconds * 1e3 / count:0.0}"
+            );
+            foreach (var (text, calls) in plan == plans[0] ? await meter.CallsAsync() : [])
+            {
+                if (calls / count >= 0.05)
+                    statements.Add($"{calls / count:0.00}", text);
+            }
+
             var log = await meter.LogByFileAsync(() => runs.RepeatAsync(plan, InFlight, each));
             shapes.Add(
                 log.Select(file =>
@@ -46,7 +62,7 @@ internal static class FixedCost
         foreach (var name in tables.OrderByDescending(name => shapes[0][name].Sum(file => file.Bytes)))
             table.Add([name, .. shapes.SelectMany(shape => Cells(shape[name]))]);
         table.Add(["all", .. shapes.SelectMany(shape => Cells(shape.SelectMany(of => of)))]);
-        return table.ToString();
+        return $"{costs}\n{statements}\n{table}";
     }
 
     private static string[] Cells(IEnumerable<(bool IsIndex, double Bytes)> files) =>

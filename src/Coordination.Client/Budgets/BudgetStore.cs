@@ -11,7 +11,7 @@ internal sealed record ChargeRefusal(string Verdict, BudgetRow Budget)
     public bool IsUnpriced => Verdict.EndsWith("-unpriced", StringComparison.Ordinal);
 }
 
-/// <summary>Prices, and a worker's side of budgets. A charge is a transaction of its own: in a group commit, one busy budget would serialize all lanes.</summary>
+/// <summary>Prices, and a worker's side of budgets. Charges never join a group commit, where one busy budget would serialize all lanes.</summary>
 internal abstract class BudgetStore(IUnitOfWorkFactory units)
 {
     public static BudgetStore Of(IUnitOfWorkFactory units) =>

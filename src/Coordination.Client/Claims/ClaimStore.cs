@@ -16,6 +16,12 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
     /// <summary>Every attempt of an erased run or ballot counts as closed, also after its claim was deleted.</summary>
     private static readonly ClaimState OfErasedRun = new(Guid.Empty, false, null, 0, false);
 
+    // A team sees a journal only through its claim, which the statement that inserts the claim cannot see yet.
+    private const string HasNoJournal = """
+        NOT row_security_active('coordination.effect_journal') AND (SELECT j.seq FROM coordination.effect_journal j
+          WHERE j.run_id = step_claim.run_id AND j.step_id = step_claim.step_id ORDER BY j.seq DESC LIMIT 1) IS NULL
+        """;
+
     private readonly SqlDialect sql = units.Dialect;
     private readonly string table = units.Dialect.Table("step_claim");
 
@@ -64,6 +70,7 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
 
     /// <summary>
     /// Adds a claim to the unit of work, either leased to this worker or available to any. A duplicate is detected after the commit, which saves a lookup before it.
+    /// The row's condition is that the step has no journal.
     /// </summary>
     public InsertedRow Insert(IUnitOfWork work, StepClaim claim, bool owned) =>
         Insert(work, claim, owned ? Taken(claim) : Insert(claim, "'open', NULL, 0", sql.Now, null));
@@ -77,7 +84,7 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
 
     private static InsertedRow Insert(IUnitOfWork work, StepClaim claim, Statement statement)
     {
-        var row = new InsertedRow(claim.Id);
+        var row = new InsertedRow(claim.Id, HasNoJournal);
         work.Execute(statement with { Inserts = row });
         return row;
     }

@@ -44,6 +44,9 @@ internal sealed record StepClaim
     /// <summary>When the suspended attempt became due, or would have; null if this claim does not resume one.</summary>
     public DateTimeOffset? DueAt { get; init; }
 
+    /// <summary>The database found no journal of the step when it inserted this claim, and no earlier attempt exists that could still append to it.</summary>
+    public bool HasNoJournal { get; init; }
+
     /// <summary>The database clock when it was claimed.</summary>
     public required DateTimeOffset ClaimedAt { get; init; }
 

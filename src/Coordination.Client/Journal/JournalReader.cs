@@ -13,6 +13,9 @@ internal sealed class JournalReader(IUnitOfWorkFactory units)
     private readonly SqlDialect sql = units.Dialect;
     private readonly string table = units.Dialect.Table("effect_journal");
 
+    private BatchedQuery<JournalRange, JournalRecord> Batches =>
+        LazyInitializer.EnsureInitialized(ref field!, () => new(ReadAsync, ReadAsync));
+
     /// <summary>Returns the records of one step, or of its compensation, oldest first.</summary>
     public Task<IReadOnlyList<JournalRecord>> OfStepAsync(
         Guid runId,
@@ -28,18 +31,11 @@ internal sealed class JournalReader(IUnitOfWorkFactory units)
         bool compensating,
         long first,
         CancellationToken cancellationToken
-    ) =>
-        units.QueryAsync(
-            new Statement(
-                $"SELECT {Columns} FROM {table} WHERE run_id = @run AND seq >= @first AND step_id = @step AND compensating = @compensating ORDER BY seq",
-                ("run", runId, ColumnKind.Uuid),
-                ("first", first, ColumnKind.Int64),
-                ("step", stepId, ColumnKind.Text),
-                ("compensating", compensating, ColumnKind.Bool)
-            ),
-            Read,
-            cancellationToken
-        );
+    )
+    {
+        var step = new JournalRange(runId, stepId, compensating, first);
+        return sql.IsSqlite ? ReadAsync(step, cancellationToken) : Batches.QueryAsync(step, cancellationToken);
+    }
 
     /// <summary>Returns a run's records after the sequence number <paramref name="after"/>, oldest first.</summary>
     public Task<IReadOnlyList<JournalRecord>> OfRunAsync(Guid runId, long after, int limit, CancellationToken cancellationToken) =>
@@ -91,4 +87,42 @@ internal sealed class JournalReader(IUnitOfWorkFactory units)
             Hash = Bytes(26)!,
         };
     }
+
+    private Task<IReadOnlyList<JournalRecord>> ReadAsync(JournalRange step, CancellationToken cancellationToken) =>
+        units.QueryAsync(
+            new Statement(
+                OfStep,
+                ("run", step.RunId, ColumnKind.Uuid),
+                ("first", step.First, ColumnKind.Int64),
+                ("step", step.StepId, ColumnKind.Text),
+                ("compensating", step.Compensating, ColumnKind.Bool)
+            ),
+            Read,
+            cancellationToken
+        );
+
+    /// <summary>The lateral subquery is sorted, so the server runs it once for each step, and returns each step's records in order.</summary>
+    private Task<IReadOnlyList<(int, JournalRecord)>> ReadAsync(IReadOnlyList<JournalRange> steps) =>
+        units.QueryAsync(
+            new Statement(
+                OfSteps,
+                ("runs", steps.Select(step => step.RunId).ToArray(), ColumnKind.Uuid),
+                ("firsts", steps.Select(step => step.First).ToArray(), ColumnKind.Int64),
+                ("steps", steps.Select(step => step.StepId).ToArray(), ColumnKind.Text),
+                ("compensations", steps.Select(step => step.Compensating).ToArray(), ColumnKind.Bool)
+            ),
+            row => ((int)row.GetInt64(row.FieldCount - 1) - 1, Read(row))
+        );
+
+    private string OfStep =>
+        field ??=
+            $"SELECT {Columns} FROM {table} WHERE run_id = @run AND seq >= @first AND step_id = @step AND compensating = @compensating ORDER BY seq";
+
+    private string OfSteps =>
+        field ??= $"""
+            SELECT j.*, r.n FROM unnest(@runs, @firsts, @steps, @compensations) WITH ORDINALITY AS r(run, first, step, compensating, n)
+            CROSS JOIN LATERAL ({PositionalSql.Rewrite(OfStep, name => $"r.{name}")}) AS j
+            """;
+
+    private sealed record JournalRange(Guid RunId, string StepId, bool Compensating, long First);
 }

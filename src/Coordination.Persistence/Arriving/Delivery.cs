@@ -19,6 +19,9 @@ internal abstract class Delivery(string endpoint) : Arrival(endpoint), ReceiveLo
     /// <summary>False if this delivery is obsolete, because the message will be delivered another way.</summary>
     public virtual bool IsCurrent => true;
 
+    /// <summary>The contract that the message claims to have, if it may join a batch.</summary>
+    public virtual string? BatchContract => null;
+
     /// <summary>Whether the message overtakes waiting ones.</summary>
     public virtual bool IsUrgent => false;
 }

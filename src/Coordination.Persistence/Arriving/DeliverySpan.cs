@@ -12,6 +12,8 @@ internal static class DeliverySpan
     /// <summary>Makes no spans. It has the same listeners as MassTransit's own source.</summary>
     private static readonly ActivitySource MassTransitSource = new("MassTransit");
 
+    public static bool IsMassTransitTraced => MassTransitSource.HasListeners();
+
     /// <summary>Starts the span. Returns null if there is no listener or the message has no sampled trace.</summary>
     public static Activity? Start(OutgoingMessage message, string system = Spans.OwnSystem)
     {
@@ -54,5 +56,5 @@ internal static class DeliverySpan
             : message;
 
     private static string? SenderOf(OutgoingMessage message) =>
-        MassTransitSource.HasListeners() ? message.Headers.GetValueOrDefault(EnvelopeHeaders.TraceParent) : null;
+        IsMassTransitTraced ? message.Headers.GetValueOrDefault(EnvelopeHeaders.TraceParent) : null;
 }

@@ -27,6 +27,16 @@ internal sealed class Guard(
 {
     public async Task Send(ReceiveContext context, IPipe<ReceiveContext> next)
     {
+        // A message that has left a batch was admitted there.
+        if (context.HasPayloadType(typeof(ContractReading)) || await AdmitAsync(context).ConfigureAwait(false))
+        {
+            await next.Send(context).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Adds a valid message's reading and envelope to its context. Returns false if the message was parked or dropped.</summary>
+    public async ValueTask<bool> AdmitAsync(ReceiveContext context)
+    {
         string? Header(string name) =>
             context.TransportHeaders.TryGetHeader(name, out var value) ? Convert.ToString(value, CultureInfo.InvariantCulture) : null;
 
@@ -34,14 +44,14 @@ internal sealed class Guard(
         if (Provenance.Check(context, contract, options) is { } stranger)
         {
             await parking.ParkAsync(context, [stranger]).ConfigureAwait(false);
-            return;
+            return false;
         }
 
         var check = MessageCheck.Read(Header, Header("MessageId"), context.Body.GetBytes(), options.Limits);
         if (check.Problems.Count > 0)
         {
             await parking.ParkAsync(context, check.Problems).ConfigureAwait(false);
-            return;
+            return false;
         }
 
         var reading = check.Reading;
@@ -51,16 +61,16 @@ internal sealed class Guard(
             if (verdict.Path == DeadlinePath && IsOfWork(contract!))
             {
                 parking.Dropped(context, contract!, verdict.Message);
-                return;
+                return false;
             }
 
             await parking.ParkAsync(context, [verdict]).ConfigureAwait(false);
-            return;
+            return false;
         }
 
         context.AddOrUpdatePayload(() => reading, _ => reading);
         context.AddOrUpdatePayload(() => envelope, _ => envelope);
-        await next.Send(context).ConfigureAwait(false);
+        return true;
     }
 
     public void Probe(ProbeContext context) => context.CreateFilterScope("guard");

@@ -31,6 +31,12 @@ public interface IEndpointContribution
     /// </summary>
     internal bool BeginsEarly(string contract) => false;
 
+    /// <summary>How many messages the endpoint can take at present beyond its two limits.</summary>
+    internal int ExtraMessages => 0;
+
+    /// <summary>Returns null if every message passes through the pipeline.</summary>
+    internal IBatchHandler? CreateBatchHandler(IServiceProvider services) => null;
+
     /// <summary>Adds consumers or sagas; called inside the pipeline.</summary>
     void Configure(IBusRegistrationContext context, IReceiveEndpointConfigurator endpoint);
 }

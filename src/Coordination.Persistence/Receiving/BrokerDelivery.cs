@@ -1,3 +1,4 @@
+using System.Text;
 using MassTransit.RabbitMqTransport;
 using MassTransit.Transports;
 using RabbitMQ.Client;
@@ -25,6 +26,15 @@ internal sealed class BrokerDelivery(RabbitIntake intake, string endpoint, ulong
     public override bool IsCurrent => intake is { IsOpen: true, ReturnsAll: false };
 
     public override bool IsUrgent => Properties.Priority >= RabbitPublisher.Urgent;
+
+    /// <summary>A message that the broker redelivers may have crashed a process, so it is handled separately.</summary>
+    public override string? BatchContract =>
+        !redelivered
+        && Properties.Headers is { } headers
+        && headers.TryGetValue(Wire.ContractHeader, out var value)
+        && value is byte[] bytes
+            ? Encoding.UTF8.GetString(bytes)
+            : null;
 
     public override Task Complete()
     {

@@ -167,6 +167,7 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
                 return false;
             }
 
+            await taking.ResizeAsync(lost).ConfigureAwait(false);
             await Task.Delay(Look, clock, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 

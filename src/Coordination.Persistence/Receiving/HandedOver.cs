@@ -16,6 +16,8 @@ internal sealed class HandedOver(OutboxRow row, string endpoint, Action<HandedOv
 
     public override bool IsUrgent => Row.Message.Urgent;
 
+    public override string? BatchContract => Row.Message.MessageType;
+
     /// <summary>The commit has deleted the row.</summary>
     public override void Settled() => End(HandOverEnd.Settled);
 

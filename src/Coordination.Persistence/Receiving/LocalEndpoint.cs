@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using MassTransit;
 using MassTransit.Transports;
 using Microsoft.Extensions.Logging;
 
@@ -6,11 +7,14 @@ namespace Coordination.Persistence;
 
 /// <summary>
 /// An endpoint of this process. It starts messages from the broker or from local senders in batches, up to its concurrency limit, and passes
-/// them through MassTransit's receive pipe, which <see cref="EndpointPipeline"/> describes.
+/// them to its <see cref="BatchLoop"/> or through MassTransit's receive pipe, which <see cref="EndpointPipeline"/> describes.
 /// </summary>
 internal sealed partial class LocalEndpoint
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(20);
+
+    private const int ConcurrentBatches = 4;
+    private const int LargestBatch = 256;
     private readonly IUnitOfWorkFactory units;
     private readonly ReceiveEndpointContext context;
     private readonly IReceivePipeDispatcher pipe;
@@ -22,6 +26,9 @@ internal sealed partial class LocalEndpoint
     private readonly TimeProvider clock;
     private readonly Func<string, bool> beginsEarly;
     private readonly ITimer watch;
+    private readonly int concurrency;
+    private readonly int prefetch;
+    private readonly Gatherer<Delivery> batches;
     private int started;
     private bool pumping;
 
@@ -43,8 +50,7 @@ internal sealed partial class LocalEndpoint
     )
     {
         Name = name;
-        Concurrency = concurrency;
-        Prefetch = Math.Max(prefetch, concurrency);
+        (this.concurrency, this.prefetch) = (concurrency, Math.Max(prefetch, concurrency));
         this.beginsEarly = beginsEarly;
         this.context = context;
         this.units = units;
@@ -52,15 +58,24 @@ internal sealed partial class LocalEndpoint
         this.logger = logger;
         watch = Detached.Invoke(() => clock.CreateTimer(_ => LookAfter(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
         pipe = context.CreateReceivePipeDispatcher();
+        batches = new Gatherer<Delivery>(ConcurrentBatches, LargestBatch, clock, RunBatchAsync);
     }
 
     public string Name { get; }
 
     /// <summary>Messages handled at the same time.</summary>
-    public int Concurrency { get; }
+    public int Concurrency => concurrency + Extra;
 
     /// <summary>The maximum number of running or waiting messages from one source.</summary>
-    public int Prefetch { get; }
+    public int Prefetch => prefetch + Extra;
+
+    /// <summary>Null if every message passes through the pipeline.</summary>
+    public BatchLoop? Loop { get; init; }
+
+    /// <inheritdoc cref="IEndpointContribution.ExtraMessages"/>
+    public Func<int>? ExtraMessages { get; init; }
+
+    private int Extra => Loop is null ? 0 : ExtraMessages?.Invoke() ?? 0;
 
     /// <summary>Whether it handles one message at a time, all from the broker, so that no message may overtake a requeued one.</summary>
     public bool KeepsOrder { get; init; }
@@ -141,14 +156,29 @@ internal sealed partial class LocalEndpoint
         var mine = Volatile.Read(ref pump);
         while (Take(mine) is { Count: > 0 } taken)
         {
-            units.Together(taken, Start);
+            if (Loop is { IsOn: true } loop)
+            {
+                var together = taken.FindAll(loop.Takes);
+                // The others start first, so that a result does not overtake a progress report of its step.
+                units.Together(together.Count == taken.Count ? [] : taken.FindAll(delivery => !loop.Takes(delivery)), Start);
+                batches.Hold();
+                together.ForEach(batches.Add);
+                batches.Release();
+            }
+            else
+            {
+                units.Together(taken, Start);
+            }
         }
     }
 
     private void Start(Delivery delivery)
     {
         Volatile.Write(ref lastStart, clock.GetTimestamp());
-        _ = HandleAsync(delivery);
+        if (Receive(delivery) is { } receiving)
+        {
+            _ = DispatchAsync(receiving);
+        }
     }
 
     /// <summary>Starts a new pump for the waiting messages if a handler is blocking the current pump's thread.</summary>
@@ -206,42 +236,77 @@ internal sealed partial class LocalEndpoint
         }
     }
 
-    private async Task HandleAsync(Delivery delivery)
+    /// <summary>Returns null, and ends the delivery, if it is obsolete or cannot be read.</summary>
+    private BaseReceiveContext? Receive(Delivery delivery)
     {
-        BaseReceiveContext? receiving = null;
         try
         {
             if (delivery.IsCurrent)
             {
-                receiving = delivery.Receive(context);
+                var receiving = delivery.Receive(context);
                 active.TryAdd(receiving, 0);
-                await pipe.Dispatch(receiving, delivery).ConfigureAwait(false);
+                return receiving;
             }
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            // The source must redeliver the message. The pipe has already notified it, unless dispatch never began.
-            if (receiving is null)
-            {
-                await delivery.Faulted(error).ConfigureAwait(false);
-            }
+            _ = delivery.Faulted(error);
+            Returned(error);
+        }
 
-            LogReturned(Name, error.GetType().Name, error.Message);
-            if (Concurrency == 1)
+        Ended();
+        return null;
+    }
+
+    private Task RunBatchAsync(IReadOnlyList<Delivery> deliveries) =>
+        Loop!.RunAsync(
+            [.. deliveries.Select(Receive).OfType<ReceiveContext>()],
+            others => units.Together(others, receiving => _ = DispatchAsync(receiving)),
+            (receiving, error) =>
             {
-                // A concurrency of one implies ordering, so return the waiting messages too, behind the failed one.
-                GiveBack();
+                var delivery = (Delivery)Arrival.Of(receiving);
+                _ = error is null ? delivery.Complete() : delivery.Faulted(error);
+                End(receiving, error);
             }
+        );
+
+    private async Task DispatchAsync(ReceiveContext receiving)
+    {
+        Exception? failure = null;
+        try
+        {
+            await pipe.Dispatch(receiving, (Delivery)Arrival.Of(receiving)).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            // The pipe has already told the source to deliver the message again.
+            failure = error;
         }
         finally
         {
-            if (receiving is not null)
-            {
-                active.TryRemove(receiving, out _);
-                receiving.Dispose();
-            }
+            End(receiving, failure);
+        }
+    }
 
-            Ended();
+    private void End(ReceiveContext receiving, Exception? error)
+    {
+        if (error is not null)
+        {
+            Returned(error);
+        }
+
+        active.TryRemove((BaseReceiveContext)receiving, out _);
+        ((BaseReceiveContext)receiving).Dispose();
+        Ended();
+    }
+
+    private void Returned(Exception error)
+    {
+        LogReturned(Name, error.GetType().Name, error.Message);
+        if (Concurrency == 1)
+        {
+            // A concurrency of one implies ordering, so return the waiting messages too, behind the failed one.
+            GiveBack();
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using MassTransit;
+using MassTransit.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -101,7 +102,17 @@ internal sealed class LocalEndpoints(IServiceProvider services)
             )
             {
                 KeepsOrder = contribution.ConcurrentMessageLimit == 1 && !handsOver,
+                Loop = LoopOf(contribution, units, host),
+                ExtraMessages = () => contribution.ExtraMessages,
             };
         }
     }
+
+    /// <summary>SQLite groups commits by itself, and an endpoint that handles one message at a time has no batches.</summary>
+    private BatchLoop? LoopOf(IEndpointContribution contribution, IUnitOfWorkFactory units, IHostConfiguration host) =>
+        units is PostgresStore { Options.MostInCommit: > 1 } store
+        && contribution.ConcurrentMessageLimit > 1
+        && contribution.CreateBatchHandler(services) is { } handler
+            ? ActivatorUtilities.CreateInstance<BatchLoop>(services, handler, new BusObservers(host), store)
+            : null;
 }

@@ -15,6 +15,8 @@ internal sealed class RabbitIntake : AsyncDefaultBasicConsumer
     private readonly Channel<ulong?> signals = System.Threading.Channels.Channel.CreateUnbounded<ulong?>(
         new UnboundedChannelOptions { SingleReader = true }
     );
+    private string consumer = "";
+    private int prefetch;
     private volatile bool open = true;
     private volatile bool cancelled;
     private volatile bool returnsAll;
@@ -58,9 +60,28 @@ internal sealed class RabbitIntake : AsyncDefaultBasicConsumer
     public static async Task<RabbitIntake> StartAsync(IChannel channel, LocalEndpoint endpoint, CancellationToken cancellationToken)
     {
         var intake = new RabbitIntake(channel, endpoint);
-        await channel.BasicQosAsync(0, (ushort)Math.Min(endpoint.Prefetch, ushort.MaxValue), global: false, cancellationToken);
-        await channel.BasicConsumeAsync(endpoint.Name, autoAck: false, intake, cancellationToken);
+        await intake.SubscribeAsync(endpoint.Prefetch, cancellationToken);
         return intake;
+    }
+
+    /// <summary>
+    /// Follows the endpoint's prefetch count once that has doubled or halved. A consumer's count is fixed, so a new consumer replaces it. The
+    /// deliveries of the old one stay on the channel.
+    /// </summary>
+    public async Task ResizeAsync(CancellationToken cancellationToken)
+    {
+        if (endpoint.Prefetch is var wanted && (wanted >= 2 * prefetch || wanted <= prefetch / 2))
+        {
+            var replaced = consumer;
+            await SubscribeAsync(wanted, cancellationToken);
+            await Channel.BasicCancelAsync(replaced, cancellationToken: cancellationToken);
+        }
+    }
+
+    private async Task SubscribeAsync(int count, CancellationToken cancellationToken)
+    {
+        await Channel.BasicQosAsync(0, (ushort)Math.Min(count, ushort.MaxValue), global: false, cancellationToken);
+        (consumer, prefetch) = (await Channel.BasicConsumeAsync(endpoint.Name, autoAck: false, this, cancellationToken), count);
     }
 
     /// <summary>Prevents further messages of this channel from starting. See <see cref="ReturnsAll"/>.</summary>
@@ -69,9 +90,9 @@ internal sealed class RabbitIntake : AsyncDefaultBasicConsumer
     /// <summary>Cancels the subscription and requeues the held deliveries in order. Running handlers continue.</summary>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        if (IsOpen && ConsumerTags.Length > 0)
+        if (IsOpen && !cancelled)
         {
-            await Channel.BasicCancelAsync(ConsumerTags[0], cancellationToken: cancellationToken);
+            await Channel.BasicCancelAsync(consumer, cancellationToken: cancellationToken);
         }
 
         lock (gate)

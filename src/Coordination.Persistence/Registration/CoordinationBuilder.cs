@@ -12,12 +12,18 @@ public sealed class CoordinationBuilder
 
     public IServiceCollection Services { get; }
 
-    /// <summary>Adds to the MassTransit registration (consumers, sagas).</summary>
+    /// <summary>Adds to the MassTransit registration (consumers, sagas). The messages of runs then always pass through MassTransit's pipeline.</summary>
     public CoordinationBuilder ConfigureBus(Action<IBusRegistrationConfigurator> configure)
     {
-        bus.Add(configure);
+        HasApplicationsBusSettings = true;
+        AddToBus(configure);
         return this;
     }
+
+    /// <summary>Whether the application has called <see cref="ConfigureBus"/>, through which it can add filters to our sagas.</summary>
+    internal bool HasApplicationsBusSettings { get; private set; }
+
+    internal void AddToBus(Action<IBusRegistrationConfigurator> configure) => bus.Add(configure);
 
     /// <summary>
     /// Leaves <c>IBus</c>, the scoped endpoints, <c>NpgsqlDataSource</c>, MassTransit's host options and the health checks to the application. Coordination then has
@@ -39,21 +45,6 @@ public sealed class CoordinationBuilder
     {
         Services.AddSingleton<IEndpointContribution>(
             new DelegateEndpoint(name, configure, concurrentMessageLimit, prefetchCount, IsGuarded: true)
-        );
-        return this;
-    }
-
-    /// <summary>Adds a receive endpoint whose handlers for the given contracts only change the database, and so may start early.</summary>
-    internal CoordinationBuilder AddEndpoint(
-        string name,
-        Action<IBusRegistrationContext, IReceiveEndpointConfigurator> configure,
-        int concurrentMessageLimit,
-        int prefetchCount,
-        IReadOnlyCollection<string> early
-    )
-    {
-        Services.AddSingleton<IEndpointContribution>(
-            new DelegateEndpoint(name, configure, concurrentMessageLimit, prefetchCount, IsGuarded: true) { Early = early }
         );
         return this;
     }

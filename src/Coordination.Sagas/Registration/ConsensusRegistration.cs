@@ -42,7 +42,7 @@ public static class ConsensusRegistration
         ));
 
         builder.Services.AddSingleton(ConsensusDbContext.Table);
-        builder.ConfigureBus(bus =>
+        builder.AddToBus(bus =>
             bus.AddSagaStateMachine<BallotStateMachine, BallotSaga>().CoordinationRepository<BallotSaga, ConsensusDbContext>()
         );
         builder.AddEndpoint(

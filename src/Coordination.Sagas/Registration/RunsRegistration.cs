@@ -57,9 +57,14 @@ public static class RunsRegistration
             settings.StrictSchemas,
             services.GetRequiredService<TimeProvider>()
         ));
+        builder.Services.AddSingleton<RecentRuns>();
         builder.Services.AddSingleton(services => new RunDriver(
             settings.ToLimits(),
-            new RunStore(services.GetRequiredService<IUnitOfWorkFactory>().Dialect, settings, () => LocalAgentTypes(services, _ => true)),
+            new RunStore(services.GetRequiredService<IUnitOfWorkFactory>().Dialect, settings, () => LocalAgentTypes(services, _ => true))
+            {
+                Recent =
+                    services.GetRequiredService<IUnitOfWorkFactory>() is PostgresStore ? services.GetRequiredService<RecentRuns>() : null,
+            },
             new RunMail(
                 services.GetRequiredService<EnvelopeFactory>(),
                 settings.ToLimits(),
@@ -94,14 +99,24 @@ public static class RunsRegistration
         builder.Services.AddSingleton<RunRetention>();
         builder.Services.AddHostedService(services => services.GetRequiredService<RunRetention>());
 
-        builder.ConfigureBus(bus => bus.AddSagaStateMachine<RunStateMachine, RunSaga>().CoordinationRepository<RunSaga, RunsDbContext>());
+        builder.AddToBus(bus => bus.AddSagaStateMachine<RunStateMachine, RunSaga>().CoordinationRepository<RunSaga, RunsDbContext>());
         builder.Services.AddSingleton(RunsDbContext.Table);
-        builder.AddEndpoint(
-            Wire.RunsEndpoint,
-            (context, endpoint) => endpoint.ConfigureSaga<RunSaga>(context),
-            settings.Concurrency,
-            settings.Concurrency * 4,
-            early: ["run.submit.v1", "step.completed.v1", "step.completed.v2", "step.compensated.v1"]
+        builder.Services.AddSingleton<IEndpointContribution>(
+            new DelegateEndpoint(
+                Wire.RunsEndpoint,
+                (context, endpoint) => endpoint.ConfigureSaga<RunSaga>(context),
+                settings.Concurrency,
+                settings.Concurrency * 4,
+                IsGuarded: true
+            )
+            {
+                Early = ["run.submit.v1", "step.completed.v1", "step.completed.v2", "step.compensated.v1"],
+                // An application can add its own filters to the saga in both ways.
+                Batches = services =>
+                    builder.HasApplicationsBusSettings || services.GetService<ISagaDefinition<RunSaga>>() is not null
+                        ? null
+                        : ActivatorUtilities.CreateInstance<RunBatches>(services),
+            }
         );
         builder.AddEndpoint(
             Wire.RegistryEndpoint,

@@ -152,6 +152,7 @@ public sealed class RunDriver
     {
         var (saga, message, delivery) = (context.Saga, context.Message, RunDelivery.Of(context));
         var (work, cause, team, _) = delivery;
+        store.Recent?.Remove(saga.CorrelationId);
         // The sender must not learn that another tenant's run exists.
         if (cause.Tenant != saga.Tenant)
             throw UnknownRun(message);
@@ -299,8 +300,11 @@ public sealed class RunDriver
     }
 
     /// <summary>Handles a message for a run's steps, whether or not the run is stored yet.</summary>
-    internal Task StoreMessageAsync(ConsumeContext<SendRunMessage> context) =>
-        messages.StoreAsync(context.Message, RunDelivery.Of(context));
+    internal Task StoreMessageAsync(ConsumeContext<SendRunMessage> context)
+    {
+        store.Recent?.Remove(context.Message.RunId);
+        return messages.StoreAsync(context.Message, RunDelivery.Of(context));
+    }
 
     /// <summary>A compensating parent waits for its child runs. A finished child notifies it when its compensation state changes, or when it is cancelled or compensated.</summary>
     internal static bool TellsCaller(RunState before, RunState next, IRunMessage message) =>

@@ -103,6 +103,9 @@ public sealed class RunSaga : SagaStateMachineInstance, IDecidingSaga
     /// <summary>The submission was refused or joined another run: there is nothing to store.</summary>
     internal bool IsNothing { get; set; }
 
+    /// <summary>The plan and steps that the row had when it was taken from <see cref="RecentRuns"/>.</summary>
+    internal (RunPlan Plan, ImmutableArray<StepState> Steps)? Parsed { get; set; }
+
     StatusDecision? IDecidingSaga.Decision { get; set; }
 
     /// <summary>Returns the state of a run that is not split, or that was read from <c>whole_run</c>.</summary>

@@ -64,6 +64,8 @@ internal sealed class RunWriter(
         }
         await mail.PostAsync(work, saga, next, decision.Actions, cause, external, fencingToken, token);
         work.OnCommitted(() => metrics.Moved(before, next));
+        if (store.Recent is { } recent)
+            work.OnCommitted(() => recent.Add(saga, next));
         if (next.IsTerminal && before is not { IsTerminal: true })
         {
             if (saga.BusinessScope is { } scope)

@@ -30,6 +30,8 @@ internal sealed class StepRows(SqlDialect sql)
 
     public async ValueTask<RunState> LoadAsync(RunSaga saga, RunDelivery delivery)
     {
+        if (saga.Parsed is var (plan, steps))
+            return saga.Load(plan, steps);
         if (!IsSplit(saga.Steps))
             return saga.Load(plans);
         var known = recent.Find(saga.CorrelationId, saga.Steps) ?? await ReadAsync(saga, delivery);

@@ -19,6 +19,7 @@ public sealed class PersistenceMetrics : IDisposable
     private readonly Histogram<double> lag;
     private OutboxFigures figures = new(0, 0, TimeSpan.Zero, 0);
     private long duplicateTotal;
+    private long batchedTotal;
 
     public PersistenceMetrics()
     {
@@ -57,6 +58,11 @@ public sealed class PersistenceMetrics : IDisposable
 
     /// <summary>Duplicates seen by this process.</summary>
     public long DuplicateTotal => Interlocked.Read(ref duplicateTotal);
+
+    /// <summary>The messages that this process has committed in batches.</summary>
+    internal long BatchedTotal => Interlocked.Read(ref batchedTotal);
+
+    internal void Batched(int count) => Interlocked.Add(ref batchedTotal, count);
 
     internal void Duplicate(string endpoint)
     {

@@ -19,7 +19,14 @@ internal sealed class CommitRequest(CommitMember member, bool unhurried = false)
     private int expected;
     private TaskCompletionSource? gathered;
 
+    /// <summary>Requests the commit of a batch. Nothing follows it in a chain, and it is not retried.</summary>
+    public CommitRequest(IReadOnlyList<CommitMember> batch)
+        : this(batch[0]) => Batch = batch;
+
     public CommitMember Member { get; } = member;
+
+    /// <summary>The messages of a <see cref="PostgresBatch"/>, which write different rows; null for any other unit of work.</summary>
+    public IReadOnlyList<CommitMember>? Batch { get; }
 
     /// <summary>Whether the commit may be lost in a database crash.</summary>
     public bool IsUnhurried { get; } = unhurried;

@@ -41,6 +41,15 @@ internal sealed class KeyedGate
         return cancellationToken.CanBeCanceled ? WaitAsync(turn, cancellationToken) : turn.Source.Task;
     }
 
+    /// <summary>Acquires the row only if it has no owner.</summary>
+    public bool TryEnter(object kind, Guid id, object owner)
+    {
+        lock (gate)
+        {
+            return rows.TryAdd((kind, id), new Entered(owner));
+        }
+    }
+
     /// <summary>Passes the row on before the owner has finished, to a current waiter or to one that arrives before the owner exits.</summary>
     public void Offer(object kind, Guid id, object owner, LeftRow left) => Give(kind, id, owner, left, stays: true);
 

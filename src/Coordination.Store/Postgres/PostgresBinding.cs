@@ -56,7 +56,8 @@ internal static class PostgresBinding
         return [command];
     }
 
-    private static string Telling(Statement statement, string text) => statement.Inserts is null ? text : text + Returning;
+    private static string Telling(Statement statement, string text) =>
+        statement.Inserts is { } row ? $"{text}{Returning}, {row.Condition ?? "FALSE"}" : text;
 
     private static readonly string Returning = InsertedRow.Returning(new PostgresDialect(isEmbedded: false));
 

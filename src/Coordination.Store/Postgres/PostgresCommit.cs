@@ -42,6 +42,16 @@ internal sealed class PostgresCommit(NpgsqlBatch batch, IReadOnlyList<CommitMemb
     /// <summary>Whether the first result of the batch has arrived.</summary>
     public bool IsAnswered { get; private set; }
 
+    /// <summary>Whether one of the commands is known to return rows, which arrive before the server commits.</summary>
+    public bool ReturnsRows =>
+        Array.Exists(
+            members,
+            member =>
+                member.Inbox is not null
+                || member.Changes is { Messages.Count: > 0 } or { AreUnhurried: true }
+                || member.Changes.Statements.Any(statement => statement.MustAffect is not null)
+        );
+
     /// <summary>Fills the batch.</summary>
     public void Write(TimeSpan grace)
     {
@@ -94,7 +104,7 @@ internal sealed class PostgresCommit(NpgsqlBatch batch, IReadOnlyList<CommitMemb
 
         var ids = new List<long>();
         var older = new List<(Guid Group, long Id)>();
-        var inserted = new Dictionary<Guid, DateTimeOffset>();
+        var inserted = new Dictionary<Guid, (DateTimeOffset? At, bool MeetsCondition)>();
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken).OrForgottenBy(batch.Connection!).ConfigureAwait(false);
         IsAnswered = true;
         Failpoint.Hit(Failpoints.CommitSent);
@@ -119,7 +129,7 @@ internal sealed class PostgresCommit(NpgsqlBatch batch, IReadOnlyList<CommitMemb
                 case InsertedRow.Column:
                     while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false))
                     {
-                        inserted.Add(reader.GetGuid(0), reader.GetFieldValue<DateTimeOffset>(1));
+                        inserted.Add(reader.GetGuid(0), (reader.GetFieldValue<DateTimeOffset>(1), reader.GetBoolean(2)));
                     }
 
                     break;
@@ -129,7 +139,8 @@ internal sealed class PostgresCommit(NpgsqlBatch batch, IReadOnlyList<CommitMemb
         Share(ids, older);
         foreach (var row in members.SelectMany(member => member.Changes.Insertions))
         {
-            row.Tell(inserted.TryGetValue(row.Id, out var at) ? at : null);
+            var (at, meetsCondition) = inserted.GetValueOrDefault(row.Id);
+            row.Tell(at, meetsCondition);
         }
     }
 

@@ -47,6 +47,42 @@ internal sealed class PostgresConnections(StoreDataSource source)
         }
     }
 
+    /// <summary>Like <see cref="UseAsync"/>, on one of the <see cref="LaneConnections"/> if possible. <paramref name="send"/> learns whether it has one.</summary>
+    public async Task<T> UseLaneAsync<T>(Func<NpgsqlConnection, bool, Task<T>> send, Func<bool> isUncommitted)
+    {
+        var lanes = (await source.GetAsync(CancellationToken.None).ConfigureAwait(false)).Lanes;
+        var kept = lanes?.Take();
+        var connection = kept?.Connection ?? await OpenAsync().ConfigureAwait(false);
+        var isSent = false;
+        try
+        {
+            kept ??= lanes is null ? null : await lanes.TryKeepAsync(connection).ConfigureAwait(false);
+            isSent = true;
+            return await send(connection, kept is not null).ConfigureAwait(false);
+        }
+        catch (PostgresException error)
+        {
+            Notice(error);
+            if (!PostgresPool.MayRepeat(error, !isSent || isUncommitted()))
+            {
+                throw;
+            }
+        }
+        finally
+        {
+            if (kept is null)
+            {
+                await connection.DisposeAsync().ConfigureAwait(false);
+            }
+            else
+            {
+                lanes!.Return(kept);
+            }
+        }
+
+        return await UseAsync(other => send(other, false), static () => false, CancellationToken.None).ConfigureAwait(false);
+    }
+
     /// <inheritdoc cref="PostgresPool.Notice"/>
     public void Notice(PostgresException error) => source.Chosen.Notice(error);
 

@@ -16,7 +16,7 @@ internal sealed class PostgresGroups
     /// <summary>After about 30 seconds, a blocked unit fails with a transient error, as after a command timeout.</summary>
     private const int MostLockTimeouts = 60;
 
-    private static readonly Statement LaneWait = LockWaits.Limit(TimeSpan.FromMilliseconds(100));
+    private static readonly Statement LaneWait = LockWaits.Limit(LaneConnections.LockTimeout);
     private static readonly Statement BisectionWait = LockWaits.Limit(TimeSpan.FromMilliseconds(5));
 
     /// <summary>A blocked unit gives up its connection and its own locks this often, so that blocked units take turns.</summary>
@@ -264,8 +264,23 @@ internal sealed class PostgresGroups
 
     private const int MostHalvings = 16;
 
-    private static IReadOnlyList<CommitMember[]> Members(IEnumerable<IReadOnlyList<CommitRequest>> chains) =>
-        [.. chains.Select(chain => chain.Select(request => request.Member).ToArray())];
+    private static List<CommitMember[]> Members(IEnumerable<IReadOnlyList<CommitRequest>> chains)
+    {
+        List<CommitMember[]> members = [];
+        foreach (var chain in chains)
+        {
+            if (chain[0].Batch is { } batch)
+            {
+                members.AddRange(batch.Select(member => new[] { member }));
+            }
+            else
+            {
+                members.Add([.. chain.Select(request => request.Member)]);
+            }
+        }
+
+        return members;
+    }
 
     private static bool IsRefusal(Exception error) =>
         error is PostgresException refused ? !IsEndOfSession(refused) : UnsentStatements.IsOne(error);
@@ -295,7 +310,7 @@ internal sealed class PostgresGroups
 
             request.Member.Changes.Restore();
             await AloneAsync(request, lockWait).ConfigureAwait(false);
-            if (LockWaits.IsTimeout(request.Error) && ++request.LockTimeouts < MostLockTimeouts)
+            if (request.Batch is null && LockWaits.IsTimeout(request.Error) && ++request.LockTimeouts < MostLockTimeouts)
             {
                 request.Error = null;
                 request.Blocked = [.. chain.SkipWhile(earlier => earlier != request)];
@@ -317,16 +332,10 @@ internal sealed class PostgresGroups
         PostgresCommit? commit = null;
         try
         {
-            commit = await RunAsync(
-                    [
-                        [request.Member],
-                    ],
-                    lockWait,
-                    made => commit = made
-                )
-                .ConfigureAwait(false);
+            IReadOnlyList<CommitRequest> alone = [request];
+            commit = await RunAsync(Members([alone]), lockWait, made => commit = made).ConfigureAwait(false);
         }
-        catch (PostgresException error) when (commit?.IsDuplicate(error) == true)
+        catch (PostgresException error) when (request.Batch is null && commit?.IsDuplicate(error) == true)
         {
             request.IsDuplicate = true;
         }
@@ -343,15 +352,22 @@ internal sealed class PostgresGroups
     private Task<PostgresCommit> RunAsync(IReadOnlyList<CommitMember[]> chains, Statement lockWait, Action<PostgresCommit>? made = null)
     {
         PostgresCommit? commit = null;
-        // The batch starts with a query, whose result precedes the commit.
-        return connections.UseAsync(SendAsync, () => commit is { IsAnswered: false }, CancellationToken.None);
+        // The batch has a query, whose result precedes the commit.
+        Func<bool> isUncommitted = () => commit is { IsAnswered: false };
+        return ReferenceEquals(lockWait, LaneWait)
+            ? connections.UseLaneAsync(SendAsync, isUncommitted)
+            : connections.UseAsync(connection => SendAsync(connection, hasLockTimeout: false), isUncommitted, CancellationToken.None);
 
-        async Task<PostgresCommit> SendAsync(NpgsqlConnection connection)
+        async Task<PostgresCommit> SendAsync(NpgsqlConnection connection, bool hasLockTimeout)
         {
             // A batch without BEGIN is a transaction of its own: two statements less.
             await using var batch = new NpgsqlBatch(connection);
-            batch.BatchCommands.Add(lockWait.ToBatchCommand());
             commit = new PostgresCommit(batch, chains);
+            if (!hasLockTimeout || !commit.ReturnsRows)
+            {
+                batch.BatchCommands.Add(lockWait.ToBatchCommand());
+            }
+
             made?.Invoke(commit);
             commit.Write(options.Grace);
             await commit.RunAsync(commits: false, CancellationToken.None).ConfigureAwait(false);

@@ -21,6 +21,20 @@ internal static class PostgresInbox
     private const string InsertManyGuarded =
         "WITH guarded AS (" + InsertManyText + ") SELECT 1/(CASE count(*) WHEN cardinality($1) THEN 1 ELSE 0 END) FROM guarded";
 
+    private const string FindText = """
+        SELECT k.m FROM unnest(@buckets, @consumers, @messages) AS k(b, c, m)
+        CROSS JOIN LATERAL (SELECT FROM coordination.inbox WHERE bucket = k.b AND consumer_id = k.c AND message_id = k.m LIMIT 1) AS found
+        """;
+
+    /// <summary>Builds a query for the message ids of those keys that the inbox has.</summary>
+    public static Statement Find(IReadOnlyList<InboxKey> keys) =>
+        new(
+            FindText,
+            ("buckets", keys.Select(key => InboxBucket.Of(key.MessageId)).ToArray(), ColumnKind.Int32),
+            ("consumers", keys.Select(key => key.ConsumerId).ToArray(), ColumnKind.Uuid),
+            ("messages", keys.Select(key => key.MessageId).ToArray(), ColumnKind.Uuid)
+        );
+
     /// <summary>Inserts one key. On a duplicate, the guarded form fails and the unguarded form returns no row.</summary>
     public static NpgsqlBatchCommand Insert(InboxKey key, bool guarded)
     {

@@ -13,6 +13,7 @@ namespace Coordination.Store;
 internal sealed class PostgresPool
 {
     private const int MostAttempts = 4;
+    private const int SmallestWithLanes = 16;
     private const int TrustedMilliseconds = 2_000;
     private const int PingSeconds = 3;
     private const int QuickFailureMilliseconds = 1_000;
@@ -36,10 +37,14 @@ internal sealed class PostgresPool
         // What WithTargetSession returns does not expose the list that it wraps.
         var wrapped = source.GetType().GetProperty("WrappedSource", BindingFlags.Instance | BindingFlags.NonPublic)?.GetValue(source);
         hosts = (wrapped ?? source) as NpgsqlMultiHostDataSource;
+        Lanes = isAdopted || settings.MaxPoolSize < SmallestWithLanes ? null : new LaneConnections(Source);
     }
 
     /// <summary>The data source, whose connections are not checked.</summary>
     public NpgsqlDataSource Source { get; }
+
+    /// <summary>Null if the pool is the application's, or too small to spare connections.</summary>
+    public LaneConnections? Lanes { get; }
 
     /// <summary>Checks whether the server ended the session before it committed anything that was sent, so that it can be sent again.</summary>
     /// <param name="error">The failure of the first round trip on a connection.</param>
@@ -149,6 +154,7 @@ internal sealed class PostgresPool
             // Connections that are in use are closed when they return. Closing a broken one marks its host as offline.
             Source.Clear();
             taken?.Dispose();
+            Lanes?.Clear();
             hosts?.ClearDatabaseStates();
         }
     }

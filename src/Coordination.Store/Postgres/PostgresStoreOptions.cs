@@ -8,7 +8,7 @@ public sealed class PostgresStoreOptions
 {
     /// <summary>
     /// Npgsql connection string, or <c>postgres://user:password@host:5432/name</c>. Unless it says otherwise, statements are prepared automatically and connections are not reset when they return to the
-    /// pool (the store never changes session state). Behind a pooler without support for prepared statements add <c>Max Auto Prepare=0</c>.
+    /// pool (the store restores the session state that it changes). Behind a pooler without support for prepared statements add <c>Max Auto Prepare=0</c>.
     /// Of several hosts the primary is used, unless <c>Target Session Attributes</c> is set. The store ignores <c>Enlist</c>: its connections never join a transaction scope.
     /// </summary>
     public string? ConnectionString

@@ -62,9 +62,17 @@ internal sealed partial class StoreDataSource : IDisposable, IAsyncDisposable
         return chosen;
     }
 
-    public void Dispose() => own.Dispose();
+    public void Dispose()
+    {
+        chosen?.Lanes?.Dispose();
+        own.Dispose();
+    }
 
-    public ValueTask DisposeAsync() => own.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        chosen?.Lanes?.Dispose();
+        return own.DisposeAsync();
+    }
 
     [LoggerMessage(
         7810,

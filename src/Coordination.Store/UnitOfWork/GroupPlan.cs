@@ -93,6 +93,7 @@ internal static class GroupPlan
             || !string.Equals(one.ForMany, other.ForMany, StringComparison.Ordinal)
             || one.MustAffect is null != other.MustAffect is null
             || one.Inserts is null != other.Inserts is null
+            || !string.Equals(one.Inserts?.Condition, other.Inserts?.Condition, StringComparison.Ordinal)
             || one.IsAppended != other.IsAppended
             || one.BuildsOn is null != other.BuildsOn is null
             || one.Parameters.Length != other.Parameters.Length

@@ -31,6 +31,11 @@ internal sealed class AgentEndpoint(
     bool IEndpointContribution.BeginsEarly(string contract) =>
         !agent.Options.Inline && contract is "step.execute.v1" or "step.compensate.v1";
 
+    int IEndpointContribution.ExtraMessages => agent.Options.PrefetchCount is null ? agent.Slots.Ahead.Limit : 0;
+
+    IBatchHandler? IEndpointContribution.CreateBatchHandler(IServiceProvider services) =>
+        agent.Options.Inline ? null : new CommandBatches(agent, intake, stop);
+
     public void Configure(IBusRegistrationContext context, IReceiveEndpointConfigurator endpoint)
     {
         if (!agent.Options.Inline)

@@ -79,7 +79,15 @@ internal sealed class StepIntake(
             }
             else if (slot.TryPassOn())
             {
-                runner.Start(agent, claim with { ClaimedAt = claimedAt });
+                runner.Start(
+                    agent,
+                    claim with
+                    {
+                        ClaimedAt = claimedAt,
+                        HasNoJournal = row.MeetsCondition && step.Attempt == 1,
+                    },
+                    slot.IsAhead
+                );
             }
         });
     }

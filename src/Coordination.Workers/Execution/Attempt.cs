@@ -32,7 +32,7 @@ internal sealed class Attempt : IDisposable
 
     public AgentRegistration Agent { get; }
 
-    public StepClaim Claim { get; }
+    public StepClaim Claim { get; private set; }
 
     /// <summary>Completes when the agent has ended and the reply is settled. Shutdown waits for it.</summary>
     public Task Completion { get; set; } = Task.CompletedTask;
@@ -67,6 +67,13 @@ internal sealed class Attempt : IDisposable
                     && (cause == StopCause.LeaseLost || time.GetElapsedTime(renewedAt) >= trusted);
             }
         }
+    }
+
+    /// <summary>Starts the timeout and the working time now, for an attempt that has waited for its slot. The lease is not affected.</summary>
+    public void RestartClock()
+    {
+        var now = time.GetTimestamp();
+        Claim = Claim with { ClaimedAt = Claim.ClaimedAt + time.GetElapsedTime(Claim.AskedAt, now), AskedAt = now };
     }
 
     /// <summary>Notes that this worker's reply has closed the claim, so it can no longer be taken over.</summary>

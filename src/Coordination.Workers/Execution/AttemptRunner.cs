@@ -24,6 +24,8 @@ internal sealed class AttemptRunner(
     RunningAttempts running,
     Suspects suspects,
     KnownStops stops,
+    WorkerStop stop,
+    EndsHere ends,
     WorkerMetrics metrics,
     WorkerOptions options,
     TimeProvider time,
@@ -32,8 +34,11 @@ internal sealed class AttemptRunner(
 {
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(2);
 
-    /// <summary>Starts the attempt. The caller has taken a slot for it; it is released when the agent has returned.</summary>
-    public void Start(AgentRegistration agent, StepClaim claim)
+    /// <summary>
+    /// Starts the attempt. The caller has taken a slot for it, which is released when the agent has returned, or else has entered the
+    /// <see cref="ClaimsAhead"/>.
+    /// </summary>
+    public void Start(AgentRegistration agent, StepClaim claim, bool isAhead = false)
     {
         claim = claim with { AgentOwner = agent.Options.Owner };
         // The time for which stops paused the attempt extends its run's deadline, and so can a held step.
@@ -50,12 +55,39 @@ internal sealed class AttemptRunner(
         {
             attempt.Dispose();
             LeaveSuspects(claim);
-            agent.Slots.Release();
+            new SlotHold(agent.Slots) { IsAhead = isAhead }.Dispose();
             return;
         }
 
         // The caller's trace and other ambient state end with the delivery; the attempt has its own.
-        attempt.Completion = Detached.Run(() => RunAsync(attempt));
+        attempt.Completion = Detached.Run(() => isAhead ? RunWithSlotAsync(attempt) : RunAsync(attempt));
+    }
+
+    /// <summary>Waits for a slot. If none is free in time, or the attempt or the worker is stopped, it releases the claim to any worker.</summary>
+    private async Task RunWithSlotAsync(Attempt attempt)
+    {
+        var slots = attempt.Agent.Slots;
+        bool hasSlot;
+        using (var either = CancellationTokenSource.CreateLinkedTokenSource(attempt.Stopped, stop.Token))
+        {
+            var waiting = slots.WaitAsync(ClaimsAhead.LongestWait, time, either.Token);
+            await ((Task)waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            hasSlot = waiting is { IsCompletedSuccessfully: true, Result: true };
+        }
+
+        slots.Ahead.Leave();
+        if (hasSlot)
+        {
+            attempt.RestartClock();
+            await RunAsync(attempt);
+            return;
+        }
+
+        slots.Ahead.Reset();
+        await ReleaseAsync(attempt);
+        running.Remove(attempt);
+        attempt.Dispose();
+        ends.Wake();
     }
 
     private async Task RunAsync(Attempt attempt)
@@ -78,6 +110,7 @@ internal sealed class AttemptRunner(
             Failpoint.Hit(Failpoints.EffectDone);
             await feeds.CloseAsync(feed, isComplete: ended is AttemptOutcome.Reply { Answer.Message: Contracts.V1.StepCompleted });
             await progress.CloseAsync();
+            agent.Slots.Ahead.Measure(time.GetElapsedTime(started));
             isSlotReleased = ended is AttemptOutcome.Reply && agentEnds.IsCompleted && agent.Slots.TryReleaseBeforeReply();
             outcome = await SettleAsync(attempt, attempt.Cause == StopCause.LeaseLost ? new AttemptOutcome.Fenced() : ended, progress);
         }

@@ -30,6 +30,9 @@ internal sealed class ClaimJournal(
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
+    /// <summary>The first load precedes every append of this attempt.</summary>
+    private bool hasLoaded;
+
     private StepClaim Claim => attempt.Claim;
 
     public DateTimeOffset Now
@@ -42,23 +45,23 @@ internal sealed class ClaimJournal(
         }
     }
 
-    public async Task<IReadOnlyList<JournalRecord>> LoadAsync(CancellationToken cancellationToken) =>
+    public async Task<IReadOnlyList<JournalRecord>> LoadAsync(CancellationToken cancellationToken)
+    {
+        if (Claim.HasNoJournal && !hasLoaded)
+        {
+            hasLoaded = true;
+            ThrowIfLost();
+            return [];
+        }
+
+        var (runId, stepId, compensating) = (Claim.Command.RunId, Claim.Command.StepId, Claim.Command.Compensating);
+        var records = await cache.LoadAsync(
+            (runId, stepId, compensating),
+            first => CertainlyAsync(() => reader.OfStepAsync(runId, stepId, compensating, first, cancellationToken))
+        );
+        return
         [
-            .. (
-                await cache.LoadAsync(
-                    (Claim.Command.RunId, Claim.Command.StepId, Claim.Command.Compensating),
-                    first =>
-                        CertainlyAsync(() =>
-                            reader.OfStepAsync(
-                                Claim.Command.RunId,
-                                Claim.Command.StepId,
-                                Claim.Command.Compensating,
-                                first,
-                                cancellationToken
-                            )
-                        )
-                )
-            ).Select(record =>
+            .. records.Select(record =>
                 LooksNamed(record)
                     ? record with
                     {
@@ -68,6 +71,7 @@ internal sealed class ClaimJournal(
                     : record
             ),
         ];
+    }
 
     public Task<byte[]?> ReadAsync(BodyReference result) =>
         CertainlyAsync(() => bodies.Reader.FindAsync(Claim.Command.RunId, result, CancellationToken.None));

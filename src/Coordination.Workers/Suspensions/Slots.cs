@@ -14,6 +14,8 @@ internal sealed class Slots(int count) : IDisposable
 
     public int Count { get; } = count;
 
+    public ClaimsAhead Ahead { get; } = new(count);
+
     public int Occupied => Count - Free - Volatile.Read(ref withheld);
 
     private int ToWithhold => caps.Count == 0 ? 0 : Count - caps.Values.Min();
@@ -82,11 +84,11 @@ internal sealed class Slots(int count) : IDisposable
 
     /// <summary>
     /// Releases the slot of an attempt whose agent has returned, so that the next attempt's claim can share a commit with its reply. It refuses if as many
-    /// replies as there are slots are uncommitted. After it returns true, the caller calls <see cref="Replied"/> instead of <see cref="Release"/>.
+    /// replies as there are slots and claims ahead are uncommitted. After it returns true, the caller calls <see cref="Replied"/> instead of <see cref="Release"/>.
     /// </summary>
     public bool TryReleaseBeforeReply()
     {
-        if (Interlocked.Increment(ref replying) > Count)
+        if (Interlocked.Increment(ref replying) > Count + Ahead.Limit)
         {
             Replied();
             return false;

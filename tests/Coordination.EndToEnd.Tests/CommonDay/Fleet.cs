@@ -16,9 +16,11 @@ internal sealed class Fleet : IAsyncDisposable
     private readonly Uri broker;
     private readonly string database;
     private readonly IHost host;
+    private readonly Action<IServiceCollection>? each;
     private readonly List<IHost> workers = [];
 
-    private Fleet(Uri broker, string database, IHost host) => (this.broker, this.database, this.host) = (broker, database, host);
+    private Fleet(Uri broker, string database, IHost host, Action<IServiceCollection>? each) =>
+        (this.broker, this.database, this.host, this.each) = (broker, database, host, each);
 
     public Uri Broker => broker;
 
@@ -32,7 +34,16 @@ internal sealed class Fleet : IAsyncDisposable
 
     public IUnitOfWorkFactory Units => host.Services.GetRequiredService<IUnitOfWorkFactory>();
 
-    public static async Task<Fleet> StartAsync(CancellationToken ct, Action<RunsOptions>? runs = null)
+    /// <summary>Returns a service of the first host and of each worker.</summary>
+    public IReadOnlyList<T> All<T>()
+        where T : notnull => [.. workers.Prepend(host).Select(process => process.Services.GetRequiredService<T>())];
+
+    /// <summary>Starts the host. <paramref name="each"/> configures it, and every worker.</summary>
+    public static async Task<Fleet> StartAsync(
+        CancellationToken ct,
+        Action<RunsOptions>? runs = null,
+        Action<IServiceCollection>? each = null
+    )
     {
         var amqp = await (await TestServers.Rabbit(ct)).NewVirtualHostAsync(ct);
         var store = await (await TestServers.Postgres(ct)).NewInstallationAsync(ct);
@@ -43,6 +54,7 @@ internal sealed class Fleet : IAsyncDisposable
             {
                 builder.Services.AddWorkersSchema();
                 builder.Services.AddRunClient();
+                each?.Invoke(builder.Services);
             },
             backbone =>
                 backbone.AddRuns(options =>
@@ -53,13 +65,13 @@ internal sealed class Fleet : IAsyncDisposable
         );
         await runsHost.Services.MigrateFromTemplateAsync(ct);
         await runsHost.StartAsync(ct);
-        return new Fleet(amqp, store, runsHost);
+        return new Fleet(amqp, store, runsHost, each);
     }
 
     /// <summary>Starts a process with agents; returns when the fleet knows them.</summary>
     public async Task<IHost> WorkAsync(Action<IServiceCollection> agents, params string[] types)
     {
-        var worker = Build(broker, database, builder => agents(builder.Services), _ => { });
+        var worker = Build(broker, database, builder => (agents + each)(builder.Services), _ => { });
         workers.Add(worker);
         await worker.StartAsync();
         await Eventually.Until(

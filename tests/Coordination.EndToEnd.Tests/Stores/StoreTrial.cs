@@ -32,6 +32,8 @@ internal sealed class StoreTrial(IUnitOfWorkFactory units, EnvelopeFactory envel
                 return $"take over; charge of the old owner: {await ChargeAsync(store, current)} {(claim = current with { Epoch = epoch }).Epoch}";
             case 3:
                 return $"left {await store.LeftAsync(current, Token)}, covered {(await store.CoverageAsync(Token)).AgentTypes.Contains(name)}";
+            case 4:
+                return $"concurrent charges: {await ChargeConcurrentlyAsync(store, current)}";
             default:
                 return $"charge: {await ChargeAsync(store, current)}";
         }
@@ -122,27 +124,33 @@ internal sealed class StoreTrial(IUnitOfWorkFactory units, EnvelopeFactory envel
             };
     }
 
-    private async Task<string> ChargeAsync(BudgetStore store, StepClaim by)
+    private static async Task<string> VerdictAsync(BudgetStore store, StepClaim by, string key, Estimate likely)
     {
-        var likely = new Estimate(One<long?>(null, 0, 10, 60), One(0, 10, 60));
-        string verdict;
         try
         {
-            var refusal = await store.ChargeAsync(
-                by,
-                $"key-{dice.Next(8)}",
-                "model",
-                likely,
-                new(2 * likely.Usd, 2 * likely.Tokens),
-                Token
-            );
-            verdict = $"{refusal?.Verdict} {refusal?.Budget.Id} {refusal?.Budget.Spent}";
+            var refusal = await store.ChargeAsync(by, key, "model", likely, new(2 * likely.Usd, 2 * likely.Tokens), Token);
+            return $"{refusal?.Verdict} {refusal?.Budget.Id} {refusal?.Budget.Spent}";
         }
         catch (GuardFailedException)
         {
-            verdict = "fenced";
+            return "fenced";
         }
+    }
 
+    /// <summary>PostgreSQL batches these charges. They are equal, so their order does not matter, and one comes from a former owner.</summary>
+    private async Task<string> ChargeConcurrentlyAsync(BudgetStore store, StepClaim by)
+    {
+        var (prefix, stale) = (dice.Next(), dice.Next(6));
+        var verdicts = await Task.WhenAll(
+            Enumerable.Range(0, 6).Select(i => VerdictAsync(store, i == stale ? by with { Epoch = 0 } : by, $"{prefix}-{i}", new(10, 10)))
+        );
+        return $"{verdicts[stale]}; {string.Join(',', verdicts.Order(StringComparer.Ordinal))}";
+    }
+
+    private async Task<string> ChargeAsync(BudgetStore store, StepClaim by)
+    {
+        var likely = new Estimate(One<long?>(null, 0, 10, 60), One(0, 10, 60));
+        var verdict = await VerdictAsync(store, by, $"key-{dice.Next(8)}", likely);
         string[] ids = [BudgetRules.OfRun(runId), $"agent:{name}/month"];
         var reserved = await units.QueryAsync(
             $"SELECT id, reserved_usd, reserved_tokens FROM coordination.budget WHERE id {ids:in} ORDER BY id",

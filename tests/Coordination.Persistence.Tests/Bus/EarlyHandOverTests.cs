@@ -119,16 +119,13 @@ public sealed class A_message_that_an_endpoint_of_the_same_process_can_begin_wit
     public async Task Is_handled_by_each_consumer_where_there_are_several()
     {
         using var host = await installation.StartAsync(builder =>
-            builder.AddEndpoint(
-                Effects.EndpointName,
-                (_, endpoint) =>
+            AddEarlyEndpoint(
+                builder,
+                endpoint =>
                 {
                     endpoint.Consumer(() => new Consumer(early, (_, work) => Later(work)));
                     endpoint.Consumer(() => new Another(early, (_, work) => Later(work)));
-                },
-                concurrentMessageLimit: 8,
-                prefetchCount: 8,
-                early: [Contract]
+                }
             )
         );
 
@@ -140,13 +137,12 @@ public sealed class A_message_that_an_endpoint_of_the_same_process_can_begin_wit
 
     private async Task<IHost> StartAsync(Func<bool, IUnitOfWork, Task> handle) =>
         await installation.StartAsync(builder =>
-            builder.AddEndpoint(
-                Effects.EndpointName,
-                (_, endpoint) => endpoint.Consumer(() => new Consumer(early, handle)),
-                concurrentMessageLimit: 8,
-                prefetchCount: 8,
-                early: [Contract]
-            )
+            AddEarlyEndpoint(builder, endpoint => endpoint.Consumer(() => new Consumer(early, handle)))
+        );
+
+    private static void AddEarlyEndpoint(CoordinationBuilder builder, Action<IReceiveEndpointConfigurator> configure) =>
+        builder.Services.AddSingleton<IEndpointContribution>(
+            new DelegateEndpoint(Effects.EndpointName, (_, endpoint) => configure(endpoint), 8, 8, IsGuarded: true) { Early = [Contract] }
         );
 
     private async Task SendAsync(IHost host, Statement? more = null)

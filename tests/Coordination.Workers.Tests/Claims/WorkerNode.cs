@@ -125,7 +125,7 @@ internal sealed class WorkerNode : IAsyncDisposable
         DateTimeOffset? deadline = null
     )
     {
-        using var slot = !agent.Options.Inline && agent.Slots.TryTake() ? new SlotHold(agent.Slots) : null;
+        using var slot = agent.Options.Inline ? null : SlotHold.TryTake(agent.Slots);
         return await DeliverAsync(
             messageId,
             (work, envelope) =>
