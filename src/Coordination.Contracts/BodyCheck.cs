@@ -87,8 +87,9 @@ internal sealed class BodyCheck
         var requiredFound = 0;
         foreach (var property in value.EnumerateObject())
         {
-            _path.Add((property.Name, 0));
-            if (shape.Members.TryGetValue(property.Name, out var member))
+            var name = property.Name;
+            _path.Add((name, 0));
+            if (shape.Members.TryGetValue(name, out var member))
             {
                 requiredFound += member.Required ? 1 : 0;
                 Visit(property.Value, member.Shape);
@@ -150,8 +151,9 @@ internal sealed class BodyCheck
             case JsonValueKind.Object:
                 foreach (var property in value.EnumerateObject())
                 {
-                    _path.Add((property.Name, 0));
-                    VisitName(property.Name);
+                    var name = property.Name;
+                    _path.Add((name, 0));
+                    VisitName(name);
                     VisitFree(property.Value);
                     Leave();
                 }

@@ -63,14 +63,14 @@ public static class ContractReader
             return (null, 0, Refused(null, ContractPath, "is missing: it names the message's contract, for example run.submit.v1."));
         }
 
-        if (!WireFormat.TrySplitContractId(contractId, out var name, out var major))
-        {
-            return (null, 0, Refused(null, ContractPath, "must be a contract id such as run.submit.v1."));
-        }
-
         var contract = ContractCatalog.Find(contractId);
         if (contract is null)
         {
+            if (!WireFormat.TrySplitContractId(contractId, out var name, out var major))
+            {
+                return (null, 0, Refused(null, ContractPath, "must be a contract id such as run.submit.v1."));
+            }
+
             return ContractCatalog.KnowsName(name)
                 ? (
                     null,

@@ -49,7 +49,7 @@ public static class EnvelopeHeaders
     /// </summary>
     public static Dictionary<string, string> Write(Envelope envelope, ContractInfo contract)
     {
-        var headers = new Dictionary<string, string>(StringComparer.Ordinal)
+        var headers = new Dictionary<string, string>(capacity: 17, StringComparer.Ordinal)
         {
             [Contract] = contract.Id,
             [Minor] = Number(contract.Minor),

@@ -41,8 +41,7 @@ public static class Wire
     /// <summary>Returns the endpoint name of an address: the part after the last <c>:</c> or <c>/</c>, without options.</summary>
     public static string EndpointOf(string address)
     {
-        var end = address.IndexOf('?');
-        var name = end < 0 ? address : address.Substring(0, end);
-        return name.Substring(name.LastIndexOfAny([':', '/']) + 1);
+        var name = address.AsSpan(0, address.IndexOf('?') is >= 0 and var end ? end : address.Length);
+        return name.Slice(name.LastIndexOfAny(':', '/') + 1).ToString();
     }
 }

@@ -6,10 +6,10 @@ namespace Coordination.Contracts;
 internal static class WireFormat
 {
     /// <summary>Accepts 1 to 64 characters from <c>a-z 0-9 -</c>.</summary>
-    public static bool IsName(string value) => value.Length is >= 1 and <= 64 && value.All(c => IsLowerOrDigit(c) || c == '-');
+    public static bool IsName(string value) => value.Length is >= 1 and <= 64 && All(value, c => IsLowerOrDigit(c) || c == '-');
 
     /// <summary>Accepts 1 to 64 characters from <c>a-z 0-9 - _</c>.</summary>
-    public static bool IsStepId(string value) => value.Length is >= 1 and <= 64 && value.All(c => IsLowerOrDigit(c) || c is '-' or '_');
+    public static bool IsStepId(string value) => value.Length is >= 1 and <= 64 && All(value, c => IsLowerOrDigit(c) || c is '-' or '_');
 
     /// <summary>Accepts dot-separated names followed by a major version, such as <c>refund.v1</c>, with at most 100 characters.</summary>
     public static bool IsContractId(string value) => TrySplitContractId(value, out _, out _);
@@ -41,7 +41,7 @@ internal static class WireFormat
     {
         if (
             value.Length is >= 1 and <= 19
-            && value.All(c => c is >= '0' and <= '9')
+            && All(value, c => c is >= '0' and <= '9')
             && long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out number)
             && number <= max
         )
@@ -57,11 +57,11 @@ internal static class WireFormat
     /// Parses 32 hexadecimal digits in five groups. The framework's parser alone would accept white space and, on old runtimes, signs.
     /// </summary>
     public static bool TryId(string value, out Guid id) =>
-        Guid.TryParseExact(value, "D", out id) && string.Equals(id.ToString("D"), value, StringComparison.OrdinalIgnoreCase);
+        Guid.TryParseExact(value, "D", out id) && value.Length == 36 && All(value, c => Uri.IsHexDigit(c) || c == '-');
 
     /// <summary>Accepts printable ASCII, which every client and log can display.</summary>
     public static bool IsVisibleText(string value, int max) =>
-        value.Length >= 1 && value.Length <= max && value.All(c => c is >= ' ' and <= '~');
+        value.Length >= 1 && value.Length <= max && All(value, c => c is >= ' ' and <= '~');
 
     /// <summary>Validates a W3C <c>traceparent</c>: all of version 00, and the first four parts of later versions.</summary>
     public static bool IsTraceParent(string value)
@@ -82,7 +82,21 @@ internal static class WireFormat
             && IsHex(value.Substring(53, 2));
     }
 
-    private static bool IsHex(string value) => value.All(c => c is >= '0' and <= '9' or >= 'a' and <= 'f');
+    /// <summary>Unlike LINQ, it allocates no enumerator. Every message passes dozens of these checks.</summary>
+    private static bool All(string value, Func<char, bool> condition)
+    {
+        foreach (var c in value)
+        {
+            if (!condition(c))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private static bool IsHex(string value) => All(value, c => c is >= '0' and <= '9' or >= 'a' and <= 'f');
 
     private static bool IsLowerOrDigit(char c) => c is >= 'a' and <= 'z' or >= '0' and <= '9';
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Coordination.Persistence;
 
 namespace Coordination.Client;
@@ -22,6 +23,8 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
           WHERE j.run_id = step_claim.run_id AND j.step_id = step_claim.step_id ORDER BY j.seq DESC LIMIT 1) IS NULL
         """;
 
+    private readonly ConcurrentDictionary<(string, string), string> inserts = new();
+    private readonly ConcurrentDictionary<string, (string One, string Many)> updates = new(StringComparer.Ordinal);
     private readonly SqlDialect sql = units.Dialect;
     private readonly string table = units.Dialect.Table("step_claim");
 
@@ -109,13 +112,7 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
         params StatementParameter[] more
     ) =>
         new(
-            $"""
-            INSERT INTO {table} (id, run_id, step_id, attempt, compensating, agent_type, tenant, state, owner, epoch, crashes, expires_at,
-              cancel_requested, needs_contract, message, envelope, created_at, claimed_at, turn_rank, fairness_key)
-            VALUES (@id, @run, @step, @attempt, @compensating, @agent, @tenant, {stateOwnerEpoch}, 0, {expires},
-              FALSE, @needs_contract, @message, @envelope, {sql.Now}, {sql.Now}, @turn_rank, @fairness_key)
-            ON CONFLICT (run_id, step_id, attempt, compensating) DO NOTHING
-            """,
+            inserts.GetOrAdd((stateOwnerEpoch, expires), static (values, store) => store.InsertText(values.Item1, values.Item2), this),
             [
                 ("id", claim.Id, ColumnKind.Uuid),
                 ("run", claim.Command.RunId, ColumnKind.Uuid),
@@ -131,6 +128,15 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
                 .. more,
             ]
         );
+
+    private string InsertText(string stateOwnerEpoch, string expires) =>
+        $"""
+            INSERT INTO {table} (id, run_id, step_id, attempt, compensating, agent_type, tenant, state, owner, epoch, crashes, expires_at,
+              cancel_requested, needs_contract, message, envelope, created_at, claimed_at, turn_rank, fairness_key)
+            VALUES (@id, @run, @step, @attempt, @compensating, @agent, @tenant, {stateOwnerEpoch}, 0, {expires},
+              FALSE, @needs_contract, @message, @envelope, {sql.Now}, {sql.Now}, @turn_rank, @fairness_key)
+            ON CONFLICT (run_id, step_id, attempt, compensating) DO NOTHING
+            """;
 
     /// <summary>Closes the claim in the unit of work. The whole unit fails if this worker no longer owns the claim.</summary>
     public void Close(IUnitOfWork work, StepClaim claim) =>
@@ -191,19 +197,24 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
             )
         );
 
-    private Statement Guarded(StepClaim claim, string set, params StatementParameter[] more) =>
-        new(
-            $"UPDATE {table} SET {set} WHERE id = @id AND epoch = @epoch AND owner = @owner AND state = 'open'",
-            [("id", claim.Id, ColumnKind.Uuid), ("epoch", claim.Epoch, ColumnKind.Int64), Owner, .. more]
-        )
+    private Statement Guarded(StepClaim claim, string set, params StatementParameter[] more)
+    {
+        var (one, many) = updates.GetOrAdd(
+            set,
+            static (set, table) =>
+                (
+                    $"UPDATE {table} SET {set} WHERE id = @id AND epoch = @epoch AND owner = @owner AND state = 'open'",
+                    $$"""UPDATE {{table}} AS c SET {{set}} FROM {rows} WHERE c.id = r."id" AND c.epoch = r."epoch" AND c.owner = r."owner" AND c.state = 'open'"""
+                ),
+            table
+        );
+        return new(one, [("id", claim.Id, ColumnKind.Uuid), ("epoch", claim.Epoch, ColumnKind.Int64), Owner, .. more])
         {
             // Without further parameters, one statement can update many claims in a batch.
-            ForMany =
-                more.Length == 0
-                    ? $$"""UPDATE {{table}} AS c SET {{set}} FROM {rows} WHERE c.id = r."id" AND c.epoch = r."epoch" AND c.owner = r."owner" AND c.state = 'open'"""
-                    : null,
+            ForMany = more.Length == 0 ? many : null,
             MustAffect = JournalStore.Fenced,
         };
+    }
 
     /// <summary>Closes as cancelled, in the unit of work, a claim that no worker is executing.</summary>
     public void CloseAvailable(IUnitOfWork work, ClaimState claim) => Cancel(work, claim, $", state = 'done', expires_at = {sql.Now}");

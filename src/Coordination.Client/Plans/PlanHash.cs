@@ -16,10 +16,9 @@ public static class PlanHash
     {
         // Hosts of earlier releases drop this member, and must still compute the hash that the submitter does.
         plan = plan.InheritDeadline is null ? plan : plan with { InheritDeadline = null };
-        using var stream = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(stream))
-            Write(writer, JsonSerializer.SerializeToNode(plan, ContractJson.Options));
-        return Convert.ToHexStringLower(SHA256.HashData(stream.GetBuffer().AsSpan(0, (int)stream.Length)));
+        using var json = new ScratchJson();
+        Write(json.Writer, JsonSerializer.SerializeToNode(plan, ContractJson.Options));
+        return Convert.ToHexStringLower(SHA256.HashData(json.Flush()));
     }
 
     private static void Write(Utf8JsonWriter writer, JsonNode? node)

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.ComponentModel;
 using System.Text.Json;
 using Coordination.Contracts.V1;
@@ -15,8 +14,8 @@ public static class StepInput
     /// </summary>
     public static StepInputResult Resolve(PlanStep step, IReadOnlyDictionary<string, JsonElement> outputs)
     {
-        var buffer = new ArrayBufferWriter<byte>();
-        using var writer = new Utf8JsonWriter(buffer);
+        using var json = new ScratchJson();
+        var writer = json.Writer;
         writer.WriteStartObject();
         if (step.Input is { ValueKind: JsonValueKind.Object } input)
         {
@@ -37,9 +36,7 @@ public static class StepInput
             value.WriteTo(writer);
         }
         writer.WriteEndObject();
-        writer.Flush();
-        using var document = JsonDocument.Parse(buffer.WrittenMemory);
-        return new(document.RootElement.Clone(), null);
+        return new(JsonElement.Parse(json.Flush()), null);
     }
 
     /// <summary>Splits <c>step#/json/pointer</c>; without <c>#</c> the pointer is empty and names the whole output.</summary>

@@ -17,6 +17,9 @@ internal class Arrival(string endpoint)
     /// <summary>Whether a unit of work of this process sent it. Except in embedded mode, any database user may have written a row that the sweep finds.</summary>
     public bool IsOwn { get; init; }
 
+    /// <summary>The message's body, if it is at hand. MassTransit would copy it.</summary>
+    public virtual byte[]? Bytes => null;
+
     /// <summary>The reservation in the sender's pending commit. The handler's writes either join that commit or are discarded.</summary>
     public virtual EarlyReservation? Early => null;
 

@@ -47,7 +47,7 @@ internal sealed class Guard(
             return false;
         }
 
-        var check = MessageCheck.Read(Header, Header("MessageId"), context.Body.GetBytes(), options.Limits);
+        var check = MessageCheck.Read(Header, Header("MessageId"), Arrival.Of(context).Bytes ?? context.Body.GetBytes(), options.Limits);
         if (check.Problems.Count > 0)
         {
             await parking.ParkAsync(context, check.Problems).ConfigureAwait(false);

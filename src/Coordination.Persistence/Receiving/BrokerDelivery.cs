@@ -21,6 +21,8 @@ internal sealed class BrokerDelivery(RabbitIntake intake, string endpoint, ulong
     /// <summary>A copy: the client's buffer is valid during its callback only.</summary>
     public required byte[] Body { get; init; }
 
+    public override byte[] Bytes => Body;
+
     public ulong Tag { get; } = tag;
 
     public override bool IsCurrent => intake is { IsOpen: true, ReturnsAll: false };

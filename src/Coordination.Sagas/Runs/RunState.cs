@@ -149,7 +149,15 @@ public sealed record RunState
 
     public StepState this[string id] => Find(id) ?? throw new KeyNotFoundException($"The plan has no step '{id}'.");
 
-    public StepState? Find(string id) => Steps.FirstOrDefault(s => s.Id == id);
+    public StepState? Find(string id)
+    {
+        foreach (var step in Steps)
+        {
+            if (step.Id == id)
+                return step;
+        }
+        return null;
+    }
 }
 
 /// <summary>The state of a run that is ending early.</summary>

@@ -31,25 +31,18 @@ internal sealed class PendingChanges
     public IReadOnlyDictionary<Guid, TimeSpan> Moved => moved;
 
     /// <summary>Returns the distinct groups of the ordered messages.</summary>
-    public Guid[] OrderedGroups() =>
-        [.. messages.Where(m => m is { Ordered: true, GroupId: not null }).Select(m => m.GroupId!.Value).Distinct()];
+    public IEnumerable<Guid> OrderedGroups() =>
+        messages.Exists(static message => message.Ordered)
+            ? messages
+                .Where(message => message is { Ordered: true, GroupId: not null })
+                .Select(message => message.GroupId!.Value)
+                .Distinct()
+            : [];
 
     public bool Any => statements.Count + messages.Count + timers.Count + cancelled.Count + moved.Count > 0;
 
     /// <summary>The shortest delay among new and moved timers; null when there are none.</summary>
-    public TimeSpan? FirstTimer
-    {
-        get
-        {
-            TimeSpan? first = null;
-            foreach (var delay in timers.Select(t => t.Delay!.Value).Concat(moved.Values))
-            {
-                first = first is { } known && known <= delay ? known : delay;
-            }
-
-            return first;
-        }
-    }
+    public TimeSpan? FirstTimer => timers.Count + moved.Count == 0 ? null : timers.Select(t => t.Delay!.Value).Concat(moved.Values).Min();
 
     /// <summary>Whether one of the statements affects its whole transaction.</summary>
     public bool NeedOwnTransaction { get; private set; }

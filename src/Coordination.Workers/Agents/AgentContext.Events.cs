@@ -9,7 +9,7 @@ namespace Coordination.Workers;
 public abstract partial class AgentContext
 {
     /// <summary>The events of an inline agent, which has no history.</summary>
-    private readonly ConcurrentQueue<StepEvent> inlineEvents = new();
+    private ConcurrentQueue<StepEvent> InlineEvents => LazyInitializer.EnsureInitialized(ref field!);
 
     /// <summary>
     /// Emits a domain event for MassTransit consumers. The host publishes it in the commit that accepts the step's result, so an attempt that fails or is
@@ -47,7 +47,7 @@ public abstract partial class AgentContext
         }
         else
         {
-            inlineEvents.Enqueue(emitted);
+            InlineEvents.Enqueue(emitted);
         }
     }
 
@@ -57,7 +57,7 @@ public abstract partial class AgentContext
     internal IReadOnlyList<StepEvent> Events =>
         SessionIfAny is { } session
             ? session.Scheduler.Events(key => session.Find(key)?.Status == EffectStatus.Succeeded)
-            : [.. inlineEvents];
+            : [.. InlineEvents];
 
     /// <summary>Names a member that a consumer with the same type would not get. Of any other loss it warns, because the consumer may have a type of its own.</summary>
     private string? LossIn(object message, StepEvent emitted)

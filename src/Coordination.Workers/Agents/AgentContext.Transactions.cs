@@ -8,7 +8,7 @@ namespace Coordination.Workers;
 public abstract partial class AgentContext
 {
     /// <summary>The context type of each transaction of this execution, by key.</summary>
-    private readonly ConcurrentDictionary<string, Type> transactions = new(StringComparer.Ordinal);
+    private ConcurrentDictionary<string, Type> Transactions => LazyInitializer.EnsureInitialized(ref field!);
 
     /// <summary>
     /// Writes to the application's database exactly once. Each try gets a new <typeparamref name="TDb"/> and a transaction, which also stores a receipt of the
@@ -36,7 +36,7 @@ public abstract partial class AgentContext
             ?? throw new InvalidOperationException($"Set TestAgentContext.Services to a provider that has {typeof(TDb).Name}.");
         var keyed = tool with { Class = EffectClass.Keyed, KeyGoodFor = TimeSpan.MaxValue };
         // The key leaves out the context's type, so that renaming it does not repeat a write.
-        if (transactions.GetOrAdd(session.Intent(keyed, args).Key, typeof(TDb)) is var first && first != typeof(TDb))
+        if (Transactions.GetOrAdd(session.Intent(keyed, args).Key, typeof(TDb)) is var first && first != typeof(TDb))
         {
             throw new PermanentFailure(
                 $"The transaction '{tool.Name}' has written to {first.Name}. Give the one on {typeof(TDb).Name} another name.",

@@ -13,8 +13,10 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class UnseenFailures(StepJournal journal)
 {
-    private readonly ConcurrentDictionary<EffectFailure, Origin> origins = new();
-    private readonly ConcurrentQueue<Declaration> declarations = new();
+    // Most steps have no failure.
+    private ConcurrentDictionary<EffectFailure, Origin> Origins => LazyInitializer.EnsureInitialized(ref field!);
+
+    private ConcurrentQueue<Declaration> Declarations => LazyInitializer.EnsureInitialized(ref field!);
 
     private StepScheduler Scheduler => journal.Scheduler;
 
@@ -22,10 +24,10 @@ internal sealed class UnseenFailures(StepJournal journal)
     public void Note(EffectFailure failure)
     {
         var call = Scheduler.Current.Call;
-        origins[failure] = new Origin(EffectScope.Current, call?.Request.Number ?? Scheduler.Reached, call);
+        Origins[failure] = new Origin(EffectScope.Current, call?.Request.Number ?? Scheduler.Reached, call);
     }
 
-    public bool IsInside(EffectFailure failure, string call) => origins[failure].Scope?.Keys.Contains(call, StringComparer.Ordinal) is true;
+    public bool IsInside(EffectFailure failure, string call) => Origins[failure].Scope?.Keys.Contains(call, StringComparer.Ordinal) is true;
 
     /// <summary>Notes a declaration of the calling flow.</summary>
     /// <param name="named">The failure that it names; null if it covers all.</param>
@@ -37,7 +39,7 @@ internal sealed class UnseenFailures(StepJournal journal)
         {
             if (named is not null)
             {
-                if (!origins.TryGetValue(named, out var origin))
+                if (!Origins.TryGetValue(named, out var origin))
                 {
                     return;
                 }
@@ -53,14 +55,14 @@ internal sealed class UnseenFailures(StepJournal journal)
             }
 
             var hasJoined = flow.Scope.Open.All(call => call.IsTimeLimit);
-            declarations.Enqueue(new(named is null ? declared : [named], flow.Scope.Key, from, Scheduler.Reached, hasJoined));
+            Declarations.Enqueue(new(named is null ? declared : [named], flow.Scope.Key, from, Scheduler.Reached, hasJoined));
         }
     }
 
     /// <summary>While other calls are open, a failure may belong to a branch that needs its retry. It is then covered only when the agent has returned.</summary>
     public bool IsCovered(EffectFailure failure) =>
-        origins[failure] is var origin
-        && declarations.Any(one =>
+        Origins[failure] is var origin
+        && Declarations.Any(one =>
             (one.HasJoined || Scheduler.Root.HasCompleted)
             && origin.Request <= one.Until
             && origin.EndedAfter >= one.From

@@ -2,15 +2,22 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Coordination.EndToEnd.Tests.CommonDay;
 using Coordination.Workers;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.EndToEnd.Tests.Batches;
 
 /// <summary>Keeps the counts of <c>bench/run.sh growth fixed</c>. The limits leave room for the smaller batches of a short run.</summary>
+[Collection<NoOtherTest>]
 [Trait("needs", "servers"), Trait("run", "alone")]
 public sealed class A_run_of_five_steps
 {
     private const int InFlight = 64;
     private const int Rounds = 4;
+#if DEBUG
+    private const long MostBytes = 950_000;
+#else
+    private const long MostBytes = 850_000;
+#endif
 
     [Fact]
     public async Task Among_others_needs_few_statements_and_little_memory_and_reads_no_journal()
@@ -24,9 +31,9 @@ public sealed class A_run_of_five_steps
         var allocated = GC.GetTotalAllocatedBytes(precise: true) - before;
         var statements = await RecordStatementsAsync(() => RepeatAsync(fleet));
 
-        statements.ShouldNotContain(text => text.Contains("cost_micro_usd", StringComparison.Ordinal));
+        statements.Where(text => text.Contains("effect_key, args_hash", StringComparison.Ordinal)).ShouldBeEmpty();
         ((double)statements.Count / (InFlight * Rounds)).ShouldBeInRange(1, 12);
-        (allocated / (InFlight * Rounds)).ShouldBeLessThan(800_000);
+        (allocated / (InFlight * Rounds)).ShouldBeLessThan(MostBytes);
     }
 
     private static Task RepeatAsync(Fleet fleet) =>

@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.EndToEnd.Tests.Batches;
 
-/// <summary>These tests run alone, because any listener to MassTransit's spans in the process turns batches off.</summary>
+[Collection<NoOtherTest>]
 [Trait("needs", "servers"), Trait("run", "alone")]
 public sealed class Batches_and_the_pipeline
 {
@@ -25,7 +25,12 @@ public sealed class Batches_and_the_pipeline
         {
             var both = await Task.WhenAll(new PathTrial(batched, seed).RunAsync(), new PathTrial(piped, seed).RunAsync());
             foreach (var (inBatches, inPipeline) in both[0].Zip(both[1]))
-                inBatches.Split('\n').ShouldBe(inPipeline.Split('\n'), $"{TestSeed.Variable}={seed}");
+            {
+                // The descriptions are long, so a failure shows only the place where they begin to differ.
+                var from = Math.Max(0, inBatches.AsSpan().CommonPrefixLength(inPipeline) - 200);
+                string Excerpt(string text) => text[from..Math.Min(text.Length, from + 300)];
+                Excerpt(inBatches).ShouldBe(Excerpt(inPipeline), $"{TestSeed.Variable}={seed}");
+            }
         }
 
         batched.All<PersistenceMetrics>().ShouldAllBe(process => process.BatchedTotal > 50);

@@ -12,7 +12,7 @@ internal sealed class Courier : ICompensatingAgent<Errand, Receipt>
 {
     public const string Type = "courier";
 
-    private static readonly EffectTool Deliver = new("deliver", EffectClass.Idempotent);
+    private static readonly EffectTool Deliver = new("deliver", EffectClass.Idempotent) { Scope = ["parcel"] };
 
     public static RunPlan Chain(int steps, string name = "chain")
     {

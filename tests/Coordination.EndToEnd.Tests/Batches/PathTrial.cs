@@ -14,8 +14,7 @@ internal sealed partial class PathTrial(Fleet fleet, int seed)
     private const int RunsInWave = 16;
     private const int MessagesOfEachFault = 3;
 
-    private const string MessageColumns =
-        "due_at, created_at, ordered, message_type, destination, endpoint, content_type, mandatory, attempts";
+    private const string MessageColumns = "created_at, ordered, message_type, destination, endpoint, content_type, mandatory, attempts";
 
     /// <summary>Each query returns the rows of the run <c>@run</c> in one table. The inbox has no run, so its rows are found through the messages.</summary>
     private static readonly string[] Descriptions =
@@ -25,7 +24,7 @@ internal sealed partial class PathTrial(Fleet fleet, int seed)
         """
             SELECT to_jsonb(s) - 'id' || jsonb_build_object('body', convert_from(body, 'UTF8'),
               'inbox', (SELECT string_agg(replace(consumer_id::text, '-', '/'), ',') FROM coordination.inbox i WHERE i.message_id = s.message_id))
-            FROM sent s WHERE group_id = @run ORDER BY s.id
+            FROM public.sent s WHERE group_id = @run ORDER BY s.id
             """,
         """
             SELECT to_jsonb(c) - 'owner' || jsonb_build_object('message', convert_from(message, 'UTF8'))
@@ -48,7 +47,7 @@ internal sealed partial class PathTrial(Fleet fleet, int seed)
             new Statement(
                 """
                 DO $do$ BEGIN
-                CREATE TABLE sent (LIKE coordination.outbox);
+                CREATE TABLE public.sent (LIKE coordination.outbox);
                 CREATE FUNCTION record() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO public.sent SELECT NEW.*; RETURN NULL; END $$;
                 CREATE TRIGGER record AFTER INSERT ON coordination.outbox FOR EACH ROW WHEN (NEW.last_error IS NULL) EXECUTE FUNCTION record();
                 END $do$
@@ -79,7 +78,7 @@ internal sealed partial class PathTrial(Fleet fleet, int seed)
         for (int step = 1, steps = dice.Next(1, 6); step <= steps; step++)
         {
             // A failure would cancel parallel steps at an arbitrary point, and their journal records would interleave.
-            var errand = new Errand(new string('é', One(0, 10, 300, 20_000)));
+            var errand = new Errand(new string('é', One(0, 10, 300, isParallel ? 1 : 20_000)));
             if (!isParallel)
                 errand = errand with { Effects = One(0, 0, 1, 3), FailedAttempts = One(0, 0, 0, 1), IsRefused = dice.Next(8) == 0 };
             plan.Step(
@@ -106,7 +105,6 @@ internal sealed partial class PathTrial(Fleet fleet, int seed)
     {
         const string Results = "message_type LIKE 'step.completed.%'";
         const string Any = $"(message_type IN ('run.submit.v1', 'step.execute.v1') OR {Results})";
-        var (duplicates, parked) = (Duplicates, await fleet.CountAsync("dead_letter", "TRUE"));
         string[] copies =
         [
             Copy(Any, "message_id", "body", "meta"),
@@ -114,9 +112,10 @@ internal sealed partial class PathTrial(Fleet fleet, int seed)
             Copy(Any, "gen_random_uuid()", "substring(body FOR 20)", "meta"),
             Copy(Results, "gen_random_uuid()", "body", "replace(meta, '\"default\"', '\"other\"')"),
         ];
+        var (duplicates, parked) = (Duplicates, await fleet.CountAsync("dead_letter", "TRUE"));
         await fleet.Units.ExecuteAsync(
             new Statement(
-                $"INSERT INTO coordination.outbox (message_id, body, meta, group_id, last_error, {MessageColumns}) {string.Join(" UNION ALL ", copies)}",
+                $"INSERT INTO coordination.outbox (message_id, body, meta, group_id, last_error, due_at, {MessageColumns}) {string.Join(" UNION ALL ", copies)}",
                 ("runs", ended, ColumnKind.Uuid)
             )
         );
@@ -126,8 +125,8 @@ internal sealed partial class PathTrial(Fleet fleet, int seed)
         // The position of a message within its run is the same on both paths, but its id is not.
         string Copy(string condition, string id, string body, string meta) =>
             $"""
-                (SELECT {id}, {body}, {meta}, group_id, 'forged', {MessageColumns}
-                 FROM (SELECT *, row_number() OVER (PARTITION BY group_id ORDER BY id) AS n FROM sent WHERE group_id = ANY (@runs)) AS s
+                (SELECT {id}, {body}, {meta}, group_id, 'forged', now(), {MessageColumns}
+                 FROM (SELECT *, row_number() OVER (PARTITION BY group_id ORDER BY id) AS n FROM public.sent WHERE group_id = ANY (@runs)) AS s
                  WHERE {condition} ORDER BY md5(group_id::text || n || '{dice.Next()}') LIMIT {MessagesOfEachFault})
                 """;
     }
@@ -152,9 +151,9 @@ internal sealed partial class PathTrial(Fleet fleet, int seed)
     [GeneratedRegex("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")]
     private static partial Regex Id();
 
-    /// <summary>Matches times, durations, trace ids and the names of virtual hosts and processes.</summary>
+    /// <summary>Matches times, durations, random tokens and the names of virtual hosts and processes.</summary>
     [GeneratedRegex(
-        """\d{4}-\d\d-\d\dT[\d:.]+(Z|(\+|\\+u002B)00:00)|(?<=Ms\\*":)\d+|00-[0-9a-f]{32}-[0-9a-f]{16}-0\d|rabbitmq://[^"\\]+|(?<=[iI]nstance\\*":\\*")[^"\\]+"""
+        """\d{4}-\d\d-\d\dT[\d:.]+(Z|(\+|\\+u002B)00:00)|(?<=Ms\\*": ?\\*"?)\d+|(?<=(incident(Id)?|run_step)\\*": ?\\*")[0-9a-f]{32}|00-[0-9a-f]{32}-[0-9a-f]{16}-0\d|rabbitmq://[^"\\]+|(?<=[iI]nstance\\*":\\*")[^"\\]+"""
     )]
     private static partial Regex Volatile();
 

@@ -22,9 +22,9 @@ public abstract partial class ClaimContract
     [Fact]
     public async Task A_command_that_is_claimed_ahead_and_gets_no_slot_goes_to_another_worker()
     {
-        var (busy, order) = await ClaimAheadAsync(TimeProvider.System);
-
         await (await NodeAsync("idle")).StartAsync();
+
+        var (busy, order) = await ClaimAheadAsync(TimeProvider.System);
 
         (await busy.AnswerAsync<StepCompleted>(order.RunId)).Output.GetRawText().ShouldBe("""{"by":"idle"}""");
         busy.Agent.Slots.Ahead.Limit.ShouldBe(0);
@@ -33,10 +33,10 @@ public abstract partial class ClaimContract
     [Fact]
     public async Task A_command_that_is_claimed_ahead_and_cancelled_never_starts()
     {
+        var idle = await (await NodeAsync("idle")).StartAsync();
         var (node, order) = await ClaimAheadAsync(new FakeTimeProvider(TimeProvider.System.GetUtcNow()));
 
         await node.DeliverAsync(Cancel(order));
-        var idle = await (await NodeAsync("idle")).StartAsync();
 
         (await node.AnswerAsync<StepFailed>(order.RunId)).Reason.ShouldBe(ReasonCode.Cancelled);
         node.Script.Calls.Concat(idle.Script.Calls).ShouldBeEmpty();

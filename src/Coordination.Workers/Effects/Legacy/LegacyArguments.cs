@@ -7,7 +7,7 @@ namespace Coordination.Workers;
 internal sealed class LegacyArguments(IReadOnlyList<JournalRecord> records)
 {
     private readonly HashSet<(string? Tool, string? Hash)> recorded = [.. records.Select(record => (record.Tool, record.ArgsHash))];
-    private readonly ConcurrentDictionary<(string Tool, string Hash), string> owners = new();
+    private ConcurrentDictionary<(string Tool, string Hash), string> Owners => LazyInitializer.EnsureInitialized(ref field!);
 
     /// <summary>Returns the intent under which the journal has the call, if that differs from the given one.</summary>
     public EffectIntent? Recorded(EffectIntent whole, object? args, Func<JsonElement, EffectIntent> intentOf)
@@ -20,7 +20,7 @@ internal sealed class LegacyArguments(IReadOnlyList<JournalRecord> records)
         var json = JsonSerializer.SerializeToElement(args, AgentJson.Options);
         return
             CanonicalForms.Hashes(json).FirstOrDefault(hash => recorded.Contains((whole.Tool.Id, hash))) is { } known
-            && owners.GetOrAdd((whole.Tool.Id, known), whole.ArgsHash) == whole.ArgsHash
+            && Owners.GetOrAdd((whole.Tool.Id, known), whole.ArgsHash) == whole.ArgsHash
             ? intentOf(json)
             : null;
     }
