@@ -19,7 +19,7 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
 
     // A team sees a journal only through its claim, which the statement that inserts the claim cannot see yet.
     private const string HasNoJournal = """
-        NOT row_security_active('coordination.effect_journal') AND (SELECT j.seq FROM coordination.effect_journal j
+        NOT (SELECT row_security_active('coordination.effect_journal')) AND (SELECT j.seq FROM coordination.effect_journal j
           WHERE j.run_id = step_claim.run_id AND j.step_id = step_claim.step_id ORDER BY j.seq DESC LIMIT 1) IS NULL
         """;
 

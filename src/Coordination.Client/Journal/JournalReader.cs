@@ -110,7 +110,10 @@ internal sealed class JournalReader(IUnitOfWorkFactory units)
                 ("firsts", steps.Select(step => step.First).ToArray(), ColumnKind.Int64),
                 ("steps", steps.Select(step => step.StepId).ToArray(), ColumnKind.Text),
                 ("compensations", steps.Select(step => step.Compensating).ToArray(), ColumnKind.Bool)
-            ),
+            )
+            {
+                IsFrequent = true,
+            },
             row => ((int)row.GetInt64(row.FieldCount - 1) - 1, Read(row))
         );
 

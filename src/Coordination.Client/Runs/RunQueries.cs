@@ -42,7 +42,14 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     {
         try
         {
-            return await units.QueryAsync(query, Read, cancellationToken);
+            return await units.QueryAsync(
+                query.For(units.Dialect) with
+                {
+                    IsFrequent = true,
+                },
+                units.Dialect.ByName(Read),
+                cancellationToken
+            );
         }
         catch (DbException error) when (units.Dialect.IsSqlite && units.Dialect.IsMissingTable(error))
         {

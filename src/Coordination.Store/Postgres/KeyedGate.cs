@@ -7,7 +7,10 @@ namespace Coordination.Store;
 internal sealed class KeyedGate
 {
     private readonly Lock gate = new();
-    private readonly Dictionary<(object Kind, Guid Id), Entered> rows = [];
+    private readonly Dictionary<(object Kind, Guid Id), Entered> rows = new(
+        // A table is a record, whose own hash code would read the text of its queries.
+        EqualityComparer<(object Kind, Guid Id)>.Create((one, other) => one.Equals(other), row => row.Id.GetHashCode())
+    );
 
     /// <summary>
     /// Acquires the row, and returns the state that the previous owner left, or null if the row must be read. The caller must call

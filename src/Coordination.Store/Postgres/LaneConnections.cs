@@ -3,7 +3,7 @@ using Npgsql;
 namespace Coordination.Store;
 
 /// <summary>
-/// Keeps the connections of the commit lanes out of the pool while the process is busy. The pool rotates its connections, so each would prepare
+/// Keeps the connections of the commit lanes and of frequent reads out of the pool while the process is busy. The pool rotates its connections, so each would prepare
 /// and plan every statement. A kept connection also has the lanes' lock timeout as a session setting, which saves a statement in every commit.
 /// Through a connection pooler, a session may serve other clients, so none is kept.
 /// </summary>
@@ -12,7 +12,7 @@ internal sealed class LaneConnections(NpgsqlDataSource pool) : IDisposable
 {
     public static readonly TimeSpan LockTimeout = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Commits that follow each other within this time make the process busy. An idle connection returns to the pool after twice as long at most.</summary>
+    /// <summary>Round trips that follow each other within this time make the process busy. An idle connection returns to the pool after twice as long at most.</summary>
     private const int BusyMilliseconds = 500;
 
     /// <summary>The pool applies its own limits, such as <c>Connection Lifetime</c>, only to connections that return to it.</summary>

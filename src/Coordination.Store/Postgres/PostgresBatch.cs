@@ -34,7 +34,7 @@ internal sealed class PostgresBatch(PostgresStore store) : IUnitOfWork
     public async Task<Dictionary<Guid, T>> ReadAsync<T>(KeyedRead<T> table, Guid[] ids)
         where T : class
     {
-        var query = new Statement(table.Many, ("ids", ids, ColumnKind.Uuid));
+        var query = new Statement(table.Many, ("ids", ids, ColumnKind.Uuid)) { IsFrequent = true };
         return (await store.QueryAsync(query, row => (row.GetGuid(0), table.Read(row))).ConfigureAwait(false)).ToDictionary();
     }
 

@@ -48,11 +48,15 @@ internal sealed class PostgresConnections(StoreDataSource source)
     }
 
     /// <summary>Like <see cref="UseAsync"/>, on one of the <see cref="LaneConnections"/> if possible. <paramref name="send"/> learns whether it has one.</summary>
-    public async Task<T> UseLaneAsync<T>(Func<NpgsqlConnection, bool, Task<T>> send, Func<bool> isUncommitted)
+    public async Task<T> UseLaneAsync<T>(
+        Func<NpgsqlConnection, bool, Task<T>> send,
+        Func<bool> isUncommitted,
+        CancellationToken cancellationToken
+    )
     {
-        var lanes = (await source.GetAsync(CancellationToken.None).ConfigureAwait(false)).Lanes;
+        var lanes = (await source.GetAsync(cancellationToken).ConfigureAwait(false)).Lanes;
         var kept = lanes?.Take();
-        var connection = kept?.Connection ?? await OpenAsync().ConfigureAwait(false);
+        var connection = kept?.Connection ?? await OpenAsync(cancellationToken).ConfigureAwait(false);
         var isSent = false;
         try
         {
@@ -80,7 +84,31 @@ internal sealed class PostgresConnections(StoreDataSource source)
             }
         }
 
-        return await UseAsync(other => send(other, false), static () => false, CancellationToken.None).ConfigureAwait(false);
+        return await UseAsync(other => send(other, false), static () => false, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Makes a frequent read on a lane's connection, which has planned it before. A read that must wait for a lock does so on another one.</summary>
+    public async Task<T> ReadOnLaneAsync<T>(
+        Func<NpgsqlConnection, Task<T>> send,
+        Func<bool> isUnanswered,
+        CancellationToken cancellationToken
+    )
+    {
+        var isKept = false;
+        try
+        {
+            return await UseLaneAsync(SendAsync, isUnanswered, cancellationToken).ConfigureAwait(false);
+        }
+        catch (PostgresException error) when (isKept && LockWaits.IsTimeout(error))
+        {
+            return await UseAsync(send, isUnanswered, cancellationToken).ConfigureAwait(false);
+        }
+
+        Task<T> SendAsync(NpgsqlConnection connection, bool hasLockTimeout)
+        {
+            isKept = hasLockTimeout;
+            return send(connection);
+        }
     }
 
     /// <inheritdoc cref="PostgresPool.Notice"/>

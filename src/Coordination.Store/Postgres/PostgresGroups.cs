@@ -107,7 +107,7 @@ internal sealed class PostgresGroups
     private async Task ReadTablesAsync(IReadOnlyList<IGrouping<object, RowRequest>> tables)
     {
         var isAnswered = false;
-        await connections.UseAsync(SendAsync, () => !isAnswered, CancellationToken.None).ConfigureAwait(false);
+        await connections.ReadOnLaneAsync(SendAsync, () => !isAnswered, CancellationToken.None).ConfigureAwait(false);
 
         async Task<bool> SendAsync(NpgsqlConnection connection)
         {
@@ -355,7 +355,7 @@ internal sealed class PostgresGroups
         // The batch has a query, whose result precedes the commit.
         Func<bool> isUncommitted = () => commit is { IsAnswered: false };
         return ReferenceEquals(lockWait, LaneWait)
-            ? connections.UseLaneAsync(SendAsync, isUncommitted)
+            ? connections.UseLaneAsync(SendAsync, isUncommitted, CancellationToken.None)
             : connections.UseAsync(connection => SendAsync(connection, hasLockTimeout: false), isUncommitted, CancellationToken.None);
 
         async Task<PostgresCommit> SendAsync(NpgsqlConnection connection, bool hasLockTimeout)

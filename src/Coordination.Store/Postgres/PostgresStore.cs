@@ -65,11 +65,10 @@ internal sealed class PostgresStore(
     {
         var isAnswered = false;
         // Only a statement that returns rows is answered before its commit.
-        return connections.UseAsync(
-            SendAsync,
-            () => !isAnswered && statement.Text.StartsWith("SELECT", StringComparison.OrdinalIgnoreCase),
-            cancellationToken
-        );
+        bool IsUncommitted() => !isAnswered && statement.Text.StartsWith("SELECT", StringComparison.OrdinalIgnoreCase);
+        return statement.IsFrequent
+            ? connections.ReadOnLaneAsync(SendAsync, IsUncommitted, cancellationToken)
+            : connections.UseAsync(SendAsync, IsUncommitted, cancellationToken);
 
         async Task<IReadOnlyList<T>> SendAsync(NpgsqlConnection connection)
         {

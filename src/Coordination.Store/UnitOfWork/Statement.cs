@@ -44,6 +44,9 @@ public sealed record Statement(string Text, params StatementParameter[] Paramete
     /// <summary>The commit may be lost in a database crash. It shares a transaction only with other such commits.</summary>
     internal bool IsUnhurried { get; init; }
 
+    /// <summary>Whether a busy process makes this query all the time, so that it should always use the same few connections.</summary>
+    internal bool IsFrequent { get; init; }
+
     internal bool NeedsOwnTransaction => OwnTransaction || (!IsUnhurried && Text.StartsWith("SET ", StringComparison.OrdinalIgnoreCase));
 }
 
