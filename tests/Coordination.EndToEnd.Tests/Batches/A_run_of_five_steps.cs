@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Coordination.EndToEnd.Tests.CommonDay;
-using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.EndToEnd.Tests.Batches;

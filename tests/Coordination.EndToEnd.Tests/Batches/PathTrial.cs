@@ -148,15 +148,17 @@ internal sealed partial class PathTrial(Fleet fleet, int seed)
 
     private T One<T>(params T[] choices) => choices[dice.Next(choices.Length)];
 
-    [GeneratedRegex("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")]
+    [GeneratedRegex("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Id();
 
     /// <summary>Matches times, durations, random tokens and the names of virtual hosts and processes.</summary>
     [GeneratedRegex(
-        """\d{4}-\d\d-\d\dT[\d:.]+(Z|(\+|\\+u002B)00:00)|(?<=Ms\\*": ?\\*"?)\d+|(?<=(incident(Id)?|run_step)\\*": ?\\*")[0-9a-f]{32}|00-[0-9a-f]{32}-[0-9a-f]{16}-0\d|rabbitmq://[^"\\]+|(?<=[iI]nstance\\*":\\*")[^"\\]+"""
+        """\d{4}-\d\d-\d\dT[\d:.]+(Z|(\+|\\+u002B)00:00)|(?<=Ms\\*": ?\\*"?)\d+|(?<=(incident(Id)?|run_step)\\*": ?\\*")[0-9a-f]{32}|00-[0-9a-f]{32}-[0-9a-f]{16}-0\d|rabbitmq://[^"\\]+|(?<=[iI]nstance\\*":\\*")[^"\\]+""",
+        RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 10_000
     )]
     private static partial Regex Volatile();
 
-    [GeneratedRegex(@"\d+")]
+    [GeneratedRegex(@"\d+", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Digits();
 }
