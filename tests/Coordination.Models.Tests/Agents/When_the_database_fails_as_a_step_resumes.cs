@@ -24,7 +24,7 @@ public sealed class When_the_database_fails_as_a_step_resumes
         );
         await worker.SuspendedAsync(run, "a message");
 
-        proxy.CutAtRequest("AND compensating = $4 ORDER BY seq", times: 4);
+        proxy.CutAtRequest("hash FROM coordination.effect_journal WHERE", times: 4);
         await worker.Runs.SendAsync(run, "go", "attempt", cancellationToken: token);
 
         (await worker.OutputAsync(run), proxy.Struck).ShouldBe(("attempt 1", 4));
