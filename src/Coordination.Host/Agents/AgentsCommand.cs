@@ -59,7 +59,7 @@ internal static class AgentsCommand
                         OutdatedReport.Print(outdated, invocation.Output.Line);
                     }
                 );
-                // The JSON is an array of workers, which has no place for hosts.
+                // The JSON array lists only workers, so the command writes outdated hosts to standard error.
                 if (invocation.Output.Json)
                     OutdatedReport.Print(outdated.Where(process => process.Role == ReleaseGaps.Host), invocation.Output.Note);
                 return ExitCode.Ok;

@@ -24,7 +24,7 @@ internal sealed class CommandBatches(AgentRegistration agent, StepIntake intake,
             return false;
         }
 
-        var slot = SlotHold.TryTake(agent.Slots);
+        var slot = SlotHold.TryTake(agent);
         if ((message.State = slot) is null)
         {
             return false;

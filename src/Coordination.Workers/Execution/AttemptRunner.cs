@@ -84,7 +84,7 @@ internal sealed class AttemptRunner(
         }
 
         slots.Ahead.Reset();
-        await ReleaseAsync(attempt);
+        await ReleaseAsync(attempt, lacksSlot: true);
         running.Remove(attempt);
         attempt.Dispose();
         ends.Wake();
@@ -365,13 +365,20 @@ internal sealed class AttemptRunner(
         return Fenced(attempt);
     }
 
-    private async Task<string> ReleaseAsync(Attempt attempt)
+    private async Task<string> ReleaseAsync(Attempt attempt, bool lacksSlot = false)
     {
         var command = attempt.Claim.Command;
         try
         {
             await claims.ReleaseAsync(attempt.Claim, CancellationToken.None);
-            logger.HandedBack(attempt.Agent.Type, command.StepId, command.RunId);
+            if (lacksSlot)
+            {
+                logger.StoredForAnyone(attempt.Agent.Type, command.StepId, command.RunId);
+            }
+            else
+            {
+                logger.HandedBack(attempt.Agent.Type, command.StepId, command.RunId);
+            }
         }
         catch (Exception exception)
         {

@@ -5,13 +5,15 @@ internal sealed class SlotHold(Slots slots) : IDisposable
 {
     private int state;
 
-    /// <summary>Whether it is only a place among the <see cref="ClaimsAhead"/>, so that the attempt must still wait for its slot.</summary>
+    /// <summary>Whether it only counts among the <see cref="ClaimsAhead"/>, so that the attempt must still wait for its slot.</summary>
     public bool IsAhead { get; init; }
 
-    /// <summary>Takes a free slot, or else a place ahead of one. Returns null if there is neither.</summary>
-    public static SlotHold? TryTake(Slots slots) =>
-        slots.TryTake() ? new SlotHold(slots)
-        : slots.Ahead.TryEnter() ? new SlotHold(slots) { IsAhead = true }
+    /// <summary>
+    /// Takes a free slot, or else claims ahead. Returns null if it can do neither. An agent type that sets its own prefetch count never claims ahead.
+    /// </summary>
+    public static SlotHold? TryTake(AgentRegistration agent) =>
+        agent.Slots.TryTake() ? new SlotHold(agent.Slots)
+        : agent.Options.PrefetchCount is null && agent.Slots.Ahead.TryEnter() ? new SlotHold(agent.Slots) { IsAhead = true }
         : null;
 
     /// <summary>Passes the slot to the attempt that starts; false when the delivery has ended.</summary>

@@ -43,6 +43,14 @@ public abstract partial class ClaimContract
     }
 
     [Fact]
+    public async Task An_agent_type_with_its_own_prefetch_count_claims_nothing_ahead()
+    {
+        var (node, order) = await ClaimAheadAsync(new FakeTimeProvider(TimeProvider.System.GetUtcNow()), prefetchCount: 2);
+
+        (await node.ClaimAsync(order.RunId)).Owner.ShouldBeNull();
+    }
+
+    [Fact]
     public async Task A_first_attempt_replays_a_journal_that_has_outlived_its_claim()
     {
         var (node, order, payments) = (await NodeAsync("a"), WorkerNode.Order("one"), 0);
@@ -59,9 +67,12 @@ public abstract partial class ClaimContract
     }
 
     /// <summary>Delivers a command to a worker of short steps, whose only slot is taken.</summary>
-    private async Task<(WorkerNode Node, ExecuteStep Order)> ClaimAheadAsync(TimeProvider time)
+    private async Task<(WorkerNode Node, ExecuteStep Order)> ClaimAheadAsync(TimeProvider time, int? prefetchCount = null)
     {
-        var (node, order) = (await NodeAsync("busy", agent: agent => agent.Concurrency = 1, time: time), WorkerNode.Order("one"));
+        var (node, order) = (
+            await NodeAsync("busy", agent: agent => (agent.Concurrency, agent.PrefetchCount) = (1, prefetchCount), time: time),
+            WorkerNode.Order("one")
+        );
         node.Agent.Slots.Ahead.TryEnter().ShouldBeFalse("nothing is measured yet");
         for (var step = 0; step < 200; step++)
         {

@@ -125,7 +125,7 @@ internal sealed class WorkerNode : IAsyncDisposable
         DateTimeOffset? deadline = null
     )
     {
-        using var slot = agent.Options.Inline ? null : SlotHold.TryTake(agent.Slots);
+        using var slot = agent.Options.Inline ? null : SlotHold.TryTake(agent);
         return await DeliverAsync(
             messageId,
             (work, envelope) =>
