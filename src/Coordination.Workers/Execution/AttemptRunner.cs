@@ -59,6 +59,12 @@ internal sealed class AttemptRunner(
             return;
         }
 
+        // The shutdown began while the claim was being committed, so its grace period does not cover this attempt.
+        if (stop.Token.IsCancellationRequested)
+        {
+            attempt.Stop(StopCause.Shutdown);
+        }
+
         // The caller's trace and other ambient state end with the delivery; the attempt has its own.
         attempt.Completion = Detached.Run(() => isAhead ? RunWithSlotAsync(attempt) : RunAsync(attempt));
     }
@@ -190,6 +196,11 @@ internal sealed class AttemptRunner(
         if (claim.CancelRequested)
         {
             return (Failed(AttemptFailures.Cancelled), Task.CompletedTask);
+        }
+
+        if (attempt.Cause == StopCause.Shutdown)
+        {
+            return (new AttemptOutcome.Release(), Task.CompletedTask);
         }
 
         var (command, withoutToken) = await FenceAsync(attempt);

@@ -37,7 +37,7 @@ internal sealed class WorkerShutdown(
         logger.Stopping(attempts.Count, options.ShutdownGrace.TotalSeconds);
         await WaitAsync(attempts, options.ShutdownGrace, cancellationToken);
 
-        // Deliveries in flight may have started more attempts.
+        // Deliveries in flight may have made more claims, which are being released.
         attempts = running.All;
         foreach (var attempt in attempts)
         {

@@ -44,6 +44,7 @@ internal sealed class Slots(int count) : IDisposable
     /// <summary>Returns false if no slot became free in time.</summary>
     public async Task<bool> WaitAsync(TimeSpan atMost, TimeProvider time, CancellationToken cancellationToken)
     {
+        cancellationToken.ThrowIfCancellationRequested();
         if (TryTake())
         {
             return true;

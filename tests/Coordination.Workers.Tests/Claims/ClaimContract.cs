@@ -408,6 +408,19 @@ public abstract partial class ClaimContract : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_worker_that_is_shutting_down_leaves_a_new_command_to_another_although_it_has_a_free_slot()
+    {
+        var leaving = await (await NodeAsync("leaving")).StartAsync();
+        await (await NodeAsync("heir")).StartAsync();
+        var order = WorkerNode.Order("one");
+        leaving.Get<WorkerStop>().Begin();
+
+        await leaving.DeliverAsync(order);
+
+        (await leaving.AnswerAsync<StepCompleted>(order.RunId)).Output.GetRawText().ShouldBe("""{"by":"heir"}""");
+    }
+
+    [Fact]
     public async Task An_attempt_that_takes_too_long_fails_as_timeout()
     {
         var clock = new FakeTimeProvider();
