@@ -109,7 +109,7 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
                     updates,
                     earlier,
                     prefersOutputs: factory.PublishAs is null,
-                    isLegacy: context.SessionIfAny?.Legacy is not null
+                    isLegacy: context.SessionIfAny?.Policy.HasHistory is false
                 )
                 : AgentTurn.Of(updates.ToAgentResponse());
         }

@@ -20,7 +20,7 @@ internal static class WorkflowResumption
     {
         if (effects is not null)
         {
-            if (effects.Legacy is not null || HasNewTurn(effects.Scheduler, $"{round}"))
+            if (!effects.Policy.HasHistory || HasNewTurn(effects.Scheduler, $"{round}"))
             {
                 return false;
             }

@@ -80,7 +80,7 @@ public static class McpAgentContextExtensions
             Rules = McpResult.RulesOf(pin),
         };
         intent = pin.Scope.Count == 0 ? session.KeyedByArguments(intent, repetition) : intent;
-        var mayRepeat = session.Legacy is null && (pin.Class == EffectClass.Pure || pin.ErrorMeansNotDone);
+        var mayRepeat = session.Policy.HasHistory && (pin.Class == EffectClass.Pure || pin.ErrorMeansNotDone);
         return new McpResult(
             await (
                 mayRepeat

@@ -10,7 +10,7 @@ internal sealed class McpFunction(EffectFunction journaled, ToolPin tool, bool i
     public static McpFunction Of(AgentContext context, PinnedServer server, ToolPin tool, DecisionToken? decision)
     {
         var effect = server.EffectOf(tool) with { FailsFast = tool.Class == EffectClass.Pure };
-        var isLegacy = context.Session.Legacy is not null;
+        var isLegacy = !context.Session.Policy.HasHistory;
         var journaled = new EffectFunction(
             new Call(server, tool, context.Tenant),
             effect,

@@ -70,7 +70,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
             Tenant = run.Tenant,
             Definition = agent.Definition,
             ContinuesFrom = [.. agent.Options.ContinuesFrom],
-            StrictReplay = agent.Options.StrictReplay,
+            Policy = ReplayPolicies.For(agent.Options.StrictReplay),
             Offline = Course,
             InPlaceOfCall = intent => Unmade(intent.Key),
             Replay = () => explains ? new ReplaySettings { Patience = TimeSpan.FromMilliseconds(200) } : new ReplaySettings(),
@@ -114,7 +114,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         session = new EffectSession(settings with { Stop = stop.Token }, journal);
         await session.ResumeAsync(cancellationToken);
-        if (session.Legacy is not null)
+        if (!session.Policy.HasHistory)
         {
             Obstacle = "Release 0.3 or older began the step, so it has no history. Replay it with TestAgentContext.FromExport.";
             return;

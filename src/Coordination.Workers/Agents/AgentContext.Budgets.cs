@@ -5,14 +5,7 @@ public abstract partial class AgentContext
     /// <summary>
     /// Returns what the tightest budget of this step has left. Like a read, the value is recorded, so a replay makes the same choices even after a raise.
     /// </summary>
-    public Task<BudgetLeft> BudgetLeftAsync() =>
-        Session.Legacy is not { } legacy
-            ? Session.OnceAsync(
-                new Request(RequestKind.Value, nameof(BudgetLeftAsync)),
-                _ => ReadBudgetAsync(Session.Scheduler.Settings.Stop),
-                CancellationToken.None
-            )
-            : Read("budget-left", legacy.NextBudgetRead(), ReadBudgetAsync);
+    public Task<BudgetLeft> BudgetLeftAsync() => Session.Policy.BudgetLeftAsync(ReadBudgetAsync);
 
     private protected virtual Task<BudgetLeft> ReadBudgetAsync(CancellationToken cancellationToken) =>
         Session.Spending!.LeftAsync(cancellationToken);

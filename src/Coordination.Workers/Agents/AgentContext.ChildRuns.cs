@@ -32,7 +32,7 @@ public abstract partial class AgentContext
         PlanBuilder.ReportLosses(plan, WarnOrRefuse);
         if (SessionIfAny is { } session)
         {
-            session.Legacy?.Values.Calling(Digest.Of(name));
+            session.Policy.CallingChild(name);
             var request = new Request(RequestKind.ChildRun, name, ArgumentHash.Of(identity)) { IsKeyed = true };
             return session.ScheduleAsync(request, allocate: null, call => AwaitChildAsync(call, plan), cancellationToken);
         }

@@ -33,9 +33,7 @@ public abstract partial class AgentContext
             !MayEmit ? "a compensation or a vote has no result to publish it with"
             : !EventRules.IsType(emitted.Type) || DomainEvents.IsRenamed(message.GetType())
                 ? "its type must be in a namespace and have an ASCII name, without type arguments, [EntityName] and [MessageUrn]"
-            : SessionIfAny?.Legacy is not null && EffectScope.Current is not null
-                ? "a step that release 0.3 or older began cannot emit inside an effect"
-            : EventRules.Fault([.. Events, emitted]) ?? LossIn(message, emitted);
+            : SessionIfAny?.Policy.EmitFault ?? EventRules.Fault([.. Events, emitted]) ?? LossIn(message, emitted);
         if (fault is not null)
         {
             throw new PermanentFailure($"{message.GetType().Name} was not emitted: {fault}.", ReasonCode.ContractInvalid);

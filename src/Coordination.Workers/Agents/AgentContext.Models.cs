@@ -122,7 +122,7 @@ public abstract partial class AgentContext
         ModelPrice? price = null
     )
     {
-        Session.Legacy?.Values.Calling(PromptHash.OfLastText(messages));
+        Session.Policy.Prompting(messages);
         return ModelQuestion.AskAsync(Session, Model(client, price), messages, options, check, CancellationToken.None);
     }
 }

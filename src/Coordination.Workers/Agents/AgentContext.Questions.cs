@@ -25,7 +25,7 @@ public abstract partial class AgentContext
     public T AskPerson<T>(string questionId, string question, TimeSpan? openFor = null)
     {
         CheckQuestion(questionId, question);
-        return SessionIfAny is { Legacy: null, Scheduler: var scheduler }
+        return SessionIfAny is { Policy.HasHistory: true, Scheduler: var scheduler }
             ? Questions.AskBlocking<T>(scheduler, questionId, question, new(openFor))
             : Questions.Ask<T>(questionId, question, new(openFor));
     }
@@ -44,20 +44,9 @@ public abstract partial class AgentContext
         ArgumentNullException.ThrowIfNull(question);
         CheckQuestion(questionId, question.Text);
         var terms = QuestionTerms.Of(question, WarnOrRefuse);
-        if (question.Reminder is not { } reminder)
-        {
-            return AskAsync(cancellationToken);
-        }
-
-        if (Session.Legacy is null)
-        {
-            return AskAndRemindAsync(AskAsync, reminder.After, reminder.Send, cancellationToken);
-        }
-
-        Session.Scheduler.Settings.ReportDivergence(
-            $"The question '{questionId}' gets no reminder, because an earlier release began its step."
-        );
-        return AskAsync(cancellationToken);
+        return question.Reminder is { } reminder && Session.Policy.AdmitsReminder(questionId)
+            ? AskAndRemindAsync(AskAsync, reminder.After, reminder.Send, cancellationToken)
+            : AskAsync(cancellationToken);
 
         Task<T> AskAsync(CancellationToken token) => Questions.AskAsync<T>(questionId, question.Text, terms, token);
     }

@@ -43,77 +43,12 @@ public abstract partial class AgentContext
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentNullException.ThrowIfNull(wait);
-        if (Session.Legacy is null)
-        {
-            return await RaceAsync(Session.Scheduler, name, limit, wait, cancellationToken);
-        }
-
-        // A step without a history stores the winner as a checkpoint.
-        using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        try
-        {
-            var (sleep, result) = (StartSleepAsync(limit, isTimeLimit: true, race.Token), wait(race.Token));
-            if (Kept<bool?>(Checkpoints.TimeoutPrefix + name, null) is not { } inTime)
-            {
-                inTime = await Task.WhenAny(result, sleep) == result;
-                cancellationToken.ThrowIfCancellationRequested();
-                // Throws if a suspension has ended the race.
-                await KeepAsync(Checkpoints.TimeoutPrefix + name, inTime);
-            }
-
-            return inTime ? await result : throw TimeLimits.Passed(name, limit);
-        }
-        finally
-        {
-            await race.CancelAsync();
-        }
-    }
-
-    /// <summary>The order of the history decides the race, so it needs no record of its own.</summary>
-    private async Task<T> RaceAsync<T>(
-        StepScheduler scheduler,
-        string name,
-        TimeSpan limit,
-        Func<CancellationToken, Task<T>> wait,
-        CancellationToken cancellationToken
-    )
-    {
-        var expiry = CancellationTokenSource.CreateLinkedTokenSource(scheduler.Current.TimeLimit);
-        var race = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var (token, winner) = (race.Token, new TaskCompletionSource<T>());
-        _ = CompeteAsync(ExpireAsync(StartSleepAsync(limit, isTimeLimit: true, token)), cancels: expiry);
-        Flow.Current = scheduler.Current with { TimeLimit = expiry.Token };
-        _ = CompeteAsync(WorkAsync(), cancels: null);
-        return await winner.Task;
-
-        async Task<T> WorkAsync() => await wait(token);
-
-        async Task<T> ExpireAsync(Task sleep)
-        {
-            await sleep;
-            throw TimeLimits.Passed(name, limit);
-        }
-
-        // The limit cancels the work itself, because AskPerson blocks the thread that started the work.
-        async Task CompeteAsync(Task<T> arm, CancellationTokenSource? cancels)
-        {
-            await ((Task)arm).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (Interlocked.Exchange(ref race, null) is not { } decided)
-            {
-                return;
-            }
-
-            using (decided)
-            {
-                // After a suspension the work goes on, so that its next call can resume the step.
-                if (!Suspension.BlocksCaller)
-                {
-                    cancels?.Cancel();
-                    decided.Cancel();
-                }
-            }
-
-            winner.SetFromTask(arm);
-        }
+        return await Session.Policy.RaceAsync(
+            name,
+            limit,
+            token => StartSleepAsync(limit, isTimeLimit: true, token),
+            wait,
+            cancellationToken
+        );
     }
 }

@@ -208,7 +208,7 @@ public abstract partial class AgentContext
     internal StepQuestions Questions =>
         LazyInitializer.EnsureInitialized(
             ref questions,
-            () => new StepQuestions(answers, SessionIfAny?.Legacy?.Questions ?? new QuestionIds(journal: null), Suspension, SessionIfAny)
+            () => new StepQuestions(answers, SessionIfAny?.Policy.QuestionIds ?? new QuestionIds(journal: null), Suspension, SessionIfAny)
         );
 
     /// <summary>Connects the published text, the shared records and the conversation to the step's history.</summary>

@@ -3,64 +3,13 @@ namespace Coordination.Workers;
 // A question is one of the step's waits, and its answer belongs to one request with one text.
 internal sealed partial class StepQuestions
 {
-    private static readonly TimeSpan OtherBranchesDelay = TimeSpan.FromMilliseconds(300);
-
-    /// <summary>The hash under which the history has each text that this execution has asked. The scheduler's lock guards it.</summary>
-    private readonly Dictionary<(string Id, string? Hash), string?> asked = [];
-
     public Task<T> AskAsync<T>(string questionId, string question, QuestionTerms terms, CancellationToken cancellationToken) =>
         AskAsync<T>(questionId, question, terms, tool: null, cancellationToken);
 
-    /// <summary>Without strict replay, an equal question shares the earlier answer, and so does one whose text has changed for no known reason.</summary>
     public T AskBlocking<T>(StepScheduler scheduler, string questionId, string question, QuestionTerms terms)
     {
-        var request = new Request(RequestKind.Question, questionId, Digest.Of(question));
-        if (!scheduler.Settings.IsStrict)
-        {
-            request = AsAskedBefore(scheduler, request);
-        }
-
+        var request = session!.Policy.BlockingQuestion(new Request(RequestKind.Question, questionId, Digest.Of(question)));
         return scheduler.Current.Scope.Threads.Block(ScheduleAsync<T>(request, question, terms, isBlocking: true, CancellationToken.None));
-    }
-
-    private Request AsAskedBefore(StepScheduler scheduler, Request request)
-    {
-        var (flow, scope) = (scheduler.Current, scheduler.Current.Scope);
-        if (Reworded() is { LagMs: > 0 and var lag })
-        {
-            // A parallel branch may be about to ask the recorded question.
-            scope.Threads.Block(PauseAsync(OtherBranchesDelay + TimeSpan.FromMilliseconds(Math.Min(lag * 2, 10_000))));
-        }
-
-        lock (scheduler.Gate)
-        {
-            var hash = request.Hash;
-            if (!asked.TryGetValue((request.Name, hash), out var recordedHash) && Reworded() is { } recorded)
-            {
-                scheduler.Settings.ReportDivergence($"The text of the question '{recorded.Key}' has changed, and it was not asked again.");
-                recordedHash = recorded.Hash;
-            }
-
-            hash = asked[(request.Name, hash)] = recordedHash ?? hash;
-            var equal = scheduler
-                .History.Named(RequestKind.Question, request.Name)
-                .FirstOrDefault(one => one.Request.Hash == hash && !one.IsWithdrawn);
-            return request with { Hash = hash, Key = equal?.Request.Key };
-        }
-
-        Request? Reworded()
-        {
-            lock (scheduler.Gate)
-            {
-                return scope.Replay.Reworded(scope.InFlow(flow, request))?.Request;
-            }
-        }
-
-        async Task<bool> PauseAsync(TimeSpan delay)
-        {
-            await Task.Delay(delay, scheduler.Settings.Time);
-            return true;
-        }
     }
 
     /// <summary>Asks a question. The text of one that approves a tool's call ends with its number among those of its id.</summary>
@@ -71,7 +20,7 @@ internal sealed partial class StepQuestions
         string? tool,
         CancellationToken cancellationToken
     ) =>
-        session is not { Legacy: null }
+        session is not { Policy.HasHistory: true }
             ? AskWithoutHistoryAsync<T>(questionId, question, terms, cancellationToken)
             : ScheduleAsync<T>(
                 new Request(RequestKind.Question, questionId, Digest.Of(terms.Identify(question))) { Tool = tool },

@@ -88,7 +88,7 @@ internal sealed partial class StepQuestions(
         var calls = Array.ConvertAll(CanonicalForms.Of(json), form => $"{tool} with {Encoding.UTF8.GetString(form)}");
         var call = answers.ContainsKey(ApprovalId(calls[^1])) ? calls[^1] : calls[0];
         var id = ApprovalId(call);
-        if (session is { Legacy: null })
+        if (session is { Policy.HasHistory: true })
         {
             return await AskAsync<bool>(id, $"May the agent call {call}", new QuestionTerms(), tool, CancellationToken.None) ? 1 : null;
         }

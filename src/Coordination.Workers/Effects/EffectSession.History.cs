@@ -15,8 +15,8 @@ internal sealed partial class EffectSession : IStepCommands
     /// <inheritdoc cref="StepJournal.Scheduler"/>
     public StepScheduler Scheduler => journal.Scheduler;
 
-    /// <inheritdoc cref="StepJournal.Legacy"/>
-    public LegacyJournal? Legacy => journal.Legacy;
+    /// <inheritdoc cref="StepJournal.Policy"/>
+    public ReplayPolicy Policy => journal.Policy;
 
     /// <summary>Lets the next attempt make the calls again that caused this one to fail.</summary>
     public void RetryAfter(Exception? error)
@@ -28,7 +28,7 @@ internal sealed partial class EffectSession : IStepCommands
 
         if (error is not null)
         {
-            Legacy?.Fallbacks.Revoke(error);
+            Policy.AttemptFailed(error);
         }
     }
 
@@ -107,7 +107,7 @@ internal sealed partial class EffectSession : IStepCommands
     public Task SleepAsync(TimeSpan duration, bool isTimeLimit, CancellationToken cancellationToken) =>
         ScheduleAsync(
             new Request(RequestKind.Sleep, isTimeLimit ? PendingCall.TimeLimitName : "sleep"),
-            added => added with { Value = EndOfSleep(duration) },
+            added => added with { Value = Policy.EndOfSleep($"{journal.Now + duration:O}") },
             async call =>
             {
                 var end = DateTimeOffset.Parse(call.Request.Value!, CultureInfo.InvariantCulture);
@@ -142,12 +142,6 @@ internal sealed partial class EffectSession : IStepCommands
         commandCounts ??= Scheduler.History.Requests.CountBy(state => (state.Request.Name, state.Request.Hash)).ToDictionary();
         var count = ++CollectionsMarshal.GetValueRefOrAddDefault(commandCounts, (request.Name, request.Hash), out _);
         return DerivedRun.IdOf(settings.Command.RunId, KeyOf("command", [request.Name, request.Hash ?? "", $"{count}"]));
-    }
-
-    private string EndOfSleep(TimeSpan duration)
-    {
-        var end = $"{journal.Now + duration:O}";
-        return Legacy?.Values.Take(TakenValues.SleepEnd, () => end) ?? end;
     }
 
     private async Task<T> RunAsync<T>(PendingCall call, Func<PendingCall, Task<T>> run)
@@ -187,13 +181,9 @@ internal sealed partial class EffectSession : IStepCommands
         throw failure;
     }
 
-    /// <summary>A step keeps the kind of replay with which it was begun.</summary>
     private void StartHistory()
     {
-        var legacy =
-            Resumed.Count > 0 && !Resumed.Any(HistoryWriter.HasHistory)
-                ? new LegacyJournal(Resumed, journal, Suspension, settings.Time)
-                : null;
+        var policy = settings.Policy(this);
         receives = ReceiveCall.AllOf(Resumed).ToDictionary(call => call.Number);
         var scheduler = new StepScheduler(
             new SchedulerSettings
@@ -212,7 +202,8 @@ internal sealed partial class EffectSession : IStepCommands
                     request.Kind is not (RequestKind.Effect or RequestKind.Read)
                     || Find(request.Key!) is { Status: not (EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone) },
                 IsOffline = settings.Offline is not null,
-                IsStrict = settings.StrictReplay && legacy is null,
+                ReplayOf = policy.ReplayOf,
+                HoldPausesLimits = policy.HoldPausesLimits,
                 LogEffectValues = settings.LogEffectValues,
                 ArgumentsOf = request => request.Kind == RequestKind.Effect ? Find(request.Key!)?.Args : null,
                 IsUndeclared = Failures.IsOpen,
@@ -220,8 +211,8 @@ internal sealed partial class EffectSession : IStepCommands
             },
             HistoryWriter.Read(Resumed)
         );
-        journal.Use(scheduler, legacy);
-        Kept = new Checkpoints(this, journal, legacy is null ? new CheckpointHistory(this, scheduler, journal, settings.Logger) : null);
+        journal.Use(scheduler, policy);
+        Kept = new Checkpoints(this, journal, policy.OpenCheckpoints());
         foreach (var model in scheduler.History.Named(RequestKind.Model, StopScopes.Models).Where(state => !state.IsWithdrawn))
         {
             ModelKeys.Reserve(model.Request.Key!);

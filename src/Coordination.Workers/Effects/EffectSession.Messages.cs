@@ -3,17 +3,17 @@ namespace Coordination.Workers;
 // The messages that the step receives and sends.
 internal sealed partial class EffectSession
 {
-    private readonly Mailbox mailbox;
     private Dictionary<int, ReceiveCall> receives = [];
+
+    public Mailbox Mailbox { get; }
+
+    /// <summary>The recorded calls for messages that this execution has neither made again nor skipped.</summary>
+    public IEnumerable<ReceiveCall> UnrequestedReceives =>
+        Scheduler.Unrequested(RequestKind.Message).Select(state => receives.GetValueOrDefault(state.Number)).OfType<ReceiveCall>();
 
     /// <summary>Messages that the step received earlier and that this attempt has not, because the agent took another path.</summary>
     public IEnumerable<string> ForgottenMessages =>
-        (
-            Legacy?.Receives.LeftOut.Where(call => call.Effect is null || !replay.WasRequested(call.Effect))
-            ?? Scheduler.Unrequested(RequestKind.Message).Select(state => receives.GetValueOrDefault(state.Number))
-        )
-            .Where(call => call?.Message is not null)
-            .Select(call => $"message {call!.Name} ({call.Message!.Value.Id})");
+        Policy.LeftOutReceives.Where(call => call.Message is not null).Select(call => $"message {call.Name} ({call.Message!.Value.Id})");
 
     /// <inheritdoc cref="Mailbox.ReceiveAsync"/>
     public Task<RunMessage<T>?> ReceiveAsync<T>(string name, string? key, TimeSpan? timeout, CancellationToken cancellationToken)
@@ -23,33 +23,25 @@ internal sealed partial class EffectSession
             throw new InvalidOperationException("A vote belongs to no run, so it cannot receive messages.");
         }
 
-        var matching = Legacy?.Receives.NextAsync(name, key);
         return ScheduleAsync(
             new Request(RequestKind.Message, name, key is null ? null : Digest.Of(key)),
             allocate: null,
-            async call =>
-                matching is null
-                    ? await mailbox.ReceiveAsync<T>(call, ReceiveOf(call.Request), timeout)
-                    : await mailbox.ReceiveWithoutHistoryAsync<T>(call, await matching, timeout),
+            Policy.Receiver<T>(name, key, timeout),
             cancellationToken
         );
     }
 
-    /// <summary>Returns the id of a message that the step is about to send: the given one, or else one that a replay without a history gets again.</summary>
+    /// <summary>Returns the id of a message that the step is about to send: the given one, or else one that a replay gets again.</summary>
     public string MessageId(string? given)
     {
         // A suspended attempt records no new id, and may be on a path that it reached only by swallowing the suspension.
         Suspension.ThrowIfRaised();
         journal.ThrowIfLost();
-        return given
-            ?? (
-                EffectScope.Current is { } effect && Legacy is { } legacy
-                    ? $"{effect.Key}-{legacy.Receives.Count("sent")}"
-                    : $"{Values.NewId()}"
-            );
+        return given ?? Policy.NewMessageId();
     }
 
-    private ReceiveCall ReceiveOf(Request request)
+    /// <summary>Returns the recorded or new call for a request for a message.</summary>
+    public ReceiveCall ReceiveOf(Request request)
     {
         lock (Scheduler.Gate)
         {

@@ -26,7 +26,7 @@ internal sealed partial class EffectSession
         journal = new StepJournal(settings, records);
         Suspension = new Suspension(settings.Time);
         Values = new TakenValues(journal, settings.Jitter);
-        mailbox = new Mailbox(settings, journal, Suspension);
+        Mailbox = new Mailbox(settings, journal, Suspension);
         Failures = new StepFailures(journal);
         Swallowed = new SwallowedFailures(Failures);
         CutOffLoops = new CutOffLoops(Failures);
@@ -41,6 +41,10 @@ internal sealed partial class EffectSession
         doubts = new EffectDoubts(settings, journal, ledger, Suspension);
         replay = new ReplayGuard(settings, journal, ledger, Failures, Suspension);
     }
+
+    public SessionSettings Settings => settings;
+
+    public StepJournal Journal => journal;
 
     public Suspension Suspension { get; }
 
@@ -85,6 +89,9 @@ internal sealed partial class EffectSession
 
     /// <summary>Returns an effect's current state; null if the step has never called it.</summary>
     public EffectState? Find(string key) => ledger.Find(key);
+
+    /// <summary>Whether this attempt has requested the effect.</summary>
+    public bool WasRequested(string key) => replay.WasRequested(key);
 
     /// <inheritdoc cref="EffectLedger.ResumeAsync"/>
     public async Task ResumeAsync(CancellationToken cancellationToken)
@@ -154,7 +161,7 @@ internal sealed partial class EffectSession
     public EffectIntent Intent(EffectTool tool, object? args, DecisionToken? decision = null)
     {
         var intent = IntentOf(args);
-        return Legacy?.Arguments.Recorded(intent, args, json => IntentOf(json)) ?? intent;
+        return Policy.AsRecorded(intent, args, IntentOf);
 
         EffectIntent IntentOf(object? value) =>
             ledger.AsRecorded(
@@ -173,7 +180,7 @@ internal sealed partial class EffectSession
         CallNotes<T>? notes
     )
     {
-        Legacy?.Values.Calling(intent.Key);
+        Policy.Calling(intent.Key);
         return ScheduleAsync(
             intent.Request with
             {
@@ -210,7 +217,7 @@ internal sealed partial class EffectSession
         Task<EffectState> Execute() => SuspendableAsync(() => ExecuteAsync(intent, call, probe, notes, settings.Stop));
         try
         {
-            Legacy?.Fallbacks.ThrowIfTaken(intent, Failures);
+            Policy.ThrowIfFallenBack(intent);
             var state = await underWay.JoinAsync(intent, Execute);
             replay.Received(state);
             return await results.OfAsync<T>(intent, state);

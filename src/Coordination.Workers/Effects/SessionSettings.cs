@@ -39,8 +39,8 @@ internal sealed record SessionSettings
     /// <summary>When half of the step's timeout has passed, by the database clock; null in a test.</summary>
     public DateTimeOffset? HalfOfTimeout { get; init; }
 
-    /// <inheritdoc cref="AgentOptions.StrictReplay"/>
-    public bool StrictReplay { get; init; }
+    /// <summary>Chooses the step's replay policy, once its journal has been read.</summary>
+    public Func<EffectSession, ReplayPolicy> Policy { get; init; } = session => new ReplayPolicy(session);
 
     /// <summary>Whether <see cref="EffectSession.WarnOrRefuse"/> refuses.</summary>
     public bool StrictChecks { get; init; }

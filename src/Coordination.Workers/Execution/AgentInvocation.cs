@@ -30,7 +30,7 @@ internal static class AgentInvocation
         {
             if (context.Suspension.Signal is null && !stop.IsCancellationRequested)
             {
-                effects?.Legacy?.Fallbacks.Revoke(error);
+                effects?.Policy.AttemptFailed(error);
             }
 
             // The agent may have worded the user's message only after an act, for example one that redacts it.

@@ -71,7 +71,7 @@ internal sealed class EffectSessions(
                 HasSlot = true,
                 WaitInPlace = () => StepExecutor.WaitInPlace(attempt.Agent),
                 HalfOfTimeout = claim.ClaimedAt + TimeSpan.FromMilliseconds(claim.Command.TimeoutMs / 2),
-                StrictReplay = attempt.Agent.Options.StrictReplay,
+                Policy = ReplayPolicies.For(attempt.Agent.Options.StrictReplay),
                 StrictChecks = strictChecks is not null,
                 Replay = () => ReplayOf(attempt),
                 Stop = attempt.Stopped,

@@ -94,7 +94,7 @@ internal sealed class StepExecutor(
                 context.TurnStart = loadTurn is null ? null : await loadTurn(stop);
                 context.UseHistory(effects);
                 CurrentStep.Value =
-                    effects.Legacy is null && CurrentStep.Value is { } current ? current with { History = effects } : CurrentStep.Value;
+                    effects.Policy.HasHistory && CurrentStep.Value is { } current ? current with { History = effects } : CurrentStep.Value;
             }
 
             await using var scope = scopes.CreateAsyncScope();

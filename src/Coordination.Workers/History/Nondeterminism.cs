@@ -151,7 +151,7 @@ internal sealed record Nondeterminism(string Subject, string Description, params
         )
         {
             ResumeAfter = Backoff.After(Math.Min(settings.Command.Attempt - 1, 30), RetryInterval.First, RetryInterval.Longest),
-            PausesLimits = settings.IsStrict,
+            PausesLimits = settings.HoldPausesLimits,
         };
     }
 

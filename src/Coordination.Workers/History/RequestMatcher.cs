@@ -6,9 +6,8 @@ namespace Coordination.Workers;
 /// Finds the recorded request that the code of one scope is making again. Equal requests match in their recorded order, first among those that follow the same
 /// request of their flow. A nameless request matches only there. Pure, and not thread safe.
 /// </summary>
-internal sealed partial class RequestMatcher
+internal class RequestMatcher
 {
-    private readonly StepHistory history;
     private readonly List<RequestState> recorded;
     private readonly HashSet<RequestState> unmatched;
     private readonly Dictionary<(int After, Identity), Queue<RequestState>> byPlace = [];
@@ -17,10 +16,17 @@ internal sealed partial class RequestMatcher
     /// <summary>For each place at which a flow can stand after it has read a checkpoint, the code that the flow skips.</summary>
     private readonly Dictionary<int, SkippedCode> skips = [];
 
-    public RequestMatcher(StepHistory history, string? scope)
+    /// <summary>Whether a person has decided that changed prompts and reads get their recorded results.</summary>
+    private readonly bool keepsAnswers;
+
+    /// <summary>Whether a person has decided that every call after a checkpoint is a new one.</summary>
+    private readonly bool ignoresSkipped;
+
+    public RequestMatcher(StepScheduler step, string? scope)
     {
-        this.history = history;
-        recorded = [.. history.InScope(scope).Where(state => !state.IsWithdrawn)];
+        keepsAnswers = Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.KeepAnswers);
+        ignoresSkipped = Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.Continue, Nondeterminism.CheckpointSubject);
+        recorded = [.. step.History.InScope(scope).Where(state => !state.IsWithdrawn)];
         unmatched = [.. recorded];
         foreach (var state in recorded)
         {
@@ -40,18 +46,6 @@ internal sealed partial class RequestMatcher
 
     public bool HasUnmatched => unmatched.Count > 0;
 
-    /// <summary>Whether a request of this execution has followed an unrecorded await.</summary>
-    public bool HasLagged { get; private set; }
-
-    /// <inheritdoc cref="AgentOptions.StrictReplay"/>
-    public bool IsStrict { get; init; }
-
-    /// <summary>Whether a person has decided that changed prompts and reads get their recorded results.</summary>
-    public bool KeepsAnswers { get; init; }
-
-    /// <summary>Whether a person has decided that every call after a checkpoint is a new one.</summary>
-    public bool IgnoresSkipped { get; init; }
-
     /// <summary>Set once the history cannot tell whether a request repeats a skipped one: the checkpoint's name, and the skipped request.</summary>
     public (string Checkpoint, Request Request)? Ambiguity { get; private set; }
 
@@ -61,9 +55,8 @@ internal sealed partial class RequestMatcher
     public bool IsUnmatched(RequestState state) => unmatched.Contains(state);
 
     /// <summary>Returns the recorded request, or null if the request is new.</summary>
-    public RequestState? Match(Request request)
+    public virtual RequestState? Match(Request request)
     {
-        HasLagged |= request.LagMs > 0;
         var skip = request.Kind == RequestKind.CheckpointRead ? null : skips.GetValueOrDefault(request.After);
         var found = skip is null ? null : First(byPlace.GetValueOrDefault((skip.Checkpoint.Number, request.Identity)), request);
         foreach (var checkpoint in skip?.Enclosing ?? [])
@@ -77,9 +70,8 @@ internal sealed partial class RequestMatcher
             return repeated;
         }
 
-        found ??= request.IsNameless ? Inherited(request) : First(byIdentity.GetValueOrDefault(request.Identity), request);
-        found ??= OfReplacedAnswer(request);
-        found ??= KeepsAnswers ? Changed(request) : null;
+        found ??= AtOtherPosition(request);
+        found ??= keepsAnswers ? Changed(request) : null;
         if (skip?.Leave(request, found, unmatched) is { } ambiguous)
         {
             Ambiguity ??= (skip.Checkpoint.Name, ambiguous);
@@ -92,7 +84,7 @@ internal sealed partial class RequestMatcher
     /// <summary>
     /// Whether a flow can continue at a checkpoint. If not, it continues at the one before, as if its worker had died a moment earlier. That is needed in two cases:
     /// 1. the worker died before it stored what followed, so a new turn's values could not be told from the first turn's;
-    /// 2. the flow ends at the checkpoint beside a parallel one, and would now end at once and win every race. By default, this repeats no unrecorded work.
+    /// 2. the flow ends at the checkpoint beside a parallel one, and would now end at once and win every race.
     /// </summary>
     public bool CanSkip(RequestState read, RequestState checkpoint)
     {
@@ -104,8 +96,21 @@ internal sealed partial class RequestMatcher
             }
         }
 
+        return KeepsRaces(read, checkpoint);
+    }
+
+    /// <summary>Returns the recorded request that a request repeats although it follows another request of its flow.</summary>
+    protected virtual RequestState? AtOtherPosition(Request request) => request.IsNameless ? null : FirstEqual(request);
+
+    protected RequestState? FirstEqual(Request request) => First(byIdentity.GetValueOrDefault(request.Identity), request);
+
+    /// <summary>Whether the result of a recorded read or prompt may still go to a changed one.</summary>
+    protected virtual bool MayBeKept(RequestState state) => !state.IsUnordered;
+
+    /// <summary>Whether skipping to the checkpoint leaves the winners of races as they were.</summary>
+    protected virtual bool KeepsRaces(RequestState read, RequestState checkpoint)
+    {
         return !IsOfFlow(checkpoint)
-            || (!IsStrict && checkpoint.Request.LagMs > 0)
             || recorded.Exists(state => state.Number > checkpoint.Number && state.Request.IsAwaited && IsOfFlow(state))
             || !recorded.Exists(state =>
                 !IsOfFlow(state)
@@ -153,7 +158,7 @@ internal sealed partial class RequestMatcher
         var skip = new SkippedCode(
             checkpoint.Request,
             places,
-            IgnoresSkipped ? [] : [.. before?.FirstTurn ?? [], .. firstTurn],
+            ignoresSkipped ? [] : [.. before?.FirstTurn ?? [], .. firstTurn],
             [.. Unmatched.Where(state => state.Number > checkpoint.Number && places.Contains(state.Request.After))]
         )
         {
@@ -185,7 +190,7 @@ internal sealed partial class RequestMatcher
         var checkpoint = CheckpointAt(request.After);
         var candidates = Unmatched
             .Where(state => state is { Request.Kind: RequestKind.Read or RequestKind.Model, Completion: not null })
-            .Where(state => IsStrict ? !state.IsUnordered : !state.IsReplaced)
+            .Where(MayBeKept)
             .Where(state => state.Request.After == request.After || state.Request.After == checkpoint)
             .Where(state => (state.Request.Kind, state.Request.Name, state.Request.Branch) == (request.Kind, request.Name, request.Branch))
             .Take(2)

@@ -18,8 +18,11 @@ internal sealed record SchedulerSettings
     public required DateTimeOffset? PatienceEndsAt { get; init; }
     public required CancellationToken Stop { get; init; }
 
-    /// <inheritdoc cref="AgentOptions.StrictReplay"/>
-    public required bool IsStrict { get; init; }
+    /// <summary>Makes the replay of a scope, by the step's policy.</summary>
+    public required Func<StepScheduler, string?, ScopeReplay> ReplayOf { get; init; }
+
+    /// <summary>Whether a held step pauses the deadlines of its run.</summary>
+    public required bool HoldPausesLimits { get; init; }
 
     public bool LogEffectValues { get; init; }
 

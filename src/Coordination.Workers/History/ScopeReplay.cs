@@ -2,12 +2,11 @@ namespace Coordination.Workers;
 
 /// <summary>
 /// The replay of one scope: which recorded completion is next, and whether the code may start anything new. New entries are stored only once the replay is over,
-/// so a held execution leaves no trace. The scheduler's lock guards it.
+/// so a held execution leaves no trace. The scheduler's lock guards it. This is strict replay, and a frozen policy overrides the virtual members.
 /// </summary>
-internal sealed partial class ScopeReplay
+internal class ScopeReplay
 {
     private readonly StepScheduler step;
-    private readonly DivergenceEvidence evidence;
     private readonly Queue<RequestState> ordered;
     private readonly HashSet<RequestState> undelivered;
 
@@ -22,16 +21,9 @@ internal sealed partial class ScopeReplay
     private readonly List<PendingCall> postponed = [];
     private readonly List<HistoryEntry> staged = [];
 
-    public ScopeReplay(StepScheduler step, string? scope)
+    public ScopeReplay(StepScheduler step, RequestMatcher matcher)
     {
-        this.step = step;
-        Matcher = new RequestMatcher(step.History, scope)
-        {
-            IsStrict = step.Settings.IsStrict,
-            KeepsAnswers = Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.KeepAnswers),
-            IgnoresSkipped = Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.Continue, Nondeterminism.CheckpointSubject),
-        };
-        evidence = new DivergenceEvidence(step.History, Matcher, scope, step.Settings);
+        (this.step, Matcher) = (step, matcher);
         ordered = new(
             Matcher.Recorded.Where(state => state is { Completion: not null, IsUnordered: false }).OrderBy(state => state.Position)
         );
@@ -55,6 +47,15 @@ internal sealed partial class ScopeReplay
                 .Max()
         );
 
+    /// <summary>Whether only a question may suspend a call that must not be repeated.</summary>
+    public virtual bool KeepsCallsInMemory => true;
+
+    /// <summary>The new entries that are stored if the replay comes to its end.</summary>
+    protected IReadOnlyList<HistoryEntry> Staged => staged;
+
+    /// <summary>Whether a replay that goes on without a question or a use of a shared record withdraws it at once.</summary>
+    protected virtual bool WithdrawsLeftOut => true;
+
     private RequestState? Head
     {
         get
@@ -74,6 +75,59 @@ internal sealed partial class ScopeReplay
         expected.Remove(found!);
         return found;
     }
+
+    /// <summary>Returns a new request with what the history must know about its position.</summary>
+    public virtual Request Locate(Request request) => request;
+
+    /// <summary>Whether a request must be made anew although it may have a recorded match, and why the step is held then, if it is.</summary>
+    public virtual bool Supersedes(Request request, RequestState? recorded, out Nondeterminism? difference)
+    {
+        difference = null;
+        return false;
+    }
+
+    /// <summary>Returns why the step is held if a request may repeat one that a checkpoint has skipped; null if it goes on.</summary>
+    public virtual Nondeterminism? AfterCheckpoint(string checkpoint, Request skipped) =>
+        Nondeterminism.AfterCheckpoint(checkpoint, skipped);
+
+    /// <summary>Whether a replay that has been quiet for this long may still make the next recorded request.</summary>
+    public virtual bool MayCatchUp(TimeSpan quiet) =>
+        quiet < step.Settings.Replay.Patience || quiet - step.Settings.Replay.Patience < Lag * 2;
+
+    /// <summary>Whether a live call may start after the replay.</summary>
+    public virtual bool MayStart(PendingCall call) => true;
+
+    /// <summary>Returns why the step is held for calls that may not start; null while other calls can still change that.</summary>
+    public virtual Nondeterminism? Blocked(List<PendingCall> blocked, IEnumerable<PendingCall> open, TimeSpan quiet) => null;
+
+    /// <summary>Returns until when a wait inside a call that must not be repeated keeps its slot, on the execution's clock.</summary>
+    /// <param name="wait">The wait.</param>
+    /// <param name="until">The time that applies outside such a call.</param>
+    /// <param name="halfOfCall">When half of the call's timeout has passed.</param>
+    public virtual TimeSpan InPlaceUntil(Wait wait, TimeSpan until, TimeSpan halfOfCall) => until;
+
+    /// <summary>Notes that a suspension has ended a wait inside a call that must not be repeated.</summary>
+    public virtual void SuspendedInCall(string tool) { }
+
+    /// <summary>Whether suspended code still gets the result of a call that was in flight.</summary>
+    public virtual bool DeliversAfterSuspension(PendingCall call) => false;
+
+    /// <summary>
+    /// Returns why the step is held although its code has ended. An agent that returns without declaring a failure is retried, so the failed call would be made in
+    /// addition to its fallback.
+    /// </summary>
+    /// <param name="caught">The failed calls of an agent that has returned its result.</param>
+    public virtual Nondeterminism? Ended(IEnumerable<PendingCall> caught) =>
+        step.Settings.IsOffline
+            ? null
+            : (
+                from call in caught
+                where call is { HasReaction: true, Error: EffectFailure { Retryable: true } failure } && step.Settings.IsUndeclared(failure)
+                from act in step.History.InScope(null)
+                where act.Request.IsAct && act.Number > call.Entry.CompletedAfter && act.Request.Key != call.Request.Key
+                where !act.FollowsRetry && step.Settings.MayHaveActed(act.Request)
+                select Nondeterminism.UndeclaredFallback(call.Request, act.Request)
+            ).FirstOrDefault(difference => !IsAccepted(difference));
 
     /// <inheritdoc cref="RequestMatcher.Skip"/>
     public List<RequestState> Skip(RequestState read, RequestState checkpoint)
@@ -180,7 +234,7 @@ internal sealed partial class ScopeReplay
     }
 
     /// <summary>
-    /// Handles a replay that does not make the next recorded request. First, later completions may overtake that one's. If a strict replay stalls again, it may go on
+    /// Handles a replay that does not make the next recorded request. First, later completions may overtake that one's. If it stalls again, it may go on
     /// only if nothing outside the step depends on the requests that it has left out.
     /// </summary>
     /// <param name="ending">What the agent did, if it makes no new request.</param>
@@ -207,7 +261,7 @@ internal sealed partial class ScopeReplay
             var actual = added.Find(request => request.Kind == first.Kind) ?? added.LastOrDefault();
             actual = added.Find(request => request.Replaces is not null) ?? actual;
             var difference = DifferenceOf(step.History.Find(actual?.Replaces ?? 0)?.Request ?? first, actual, ending, required);
-            if ((step.Settings.IsStrict || held.Count > 0) && !IsAccepted(difference))
+            if (Holds(wasHeld: held.Count > 0) && !IsAccepted(difference))
             {
                 return difference;
             }
@@ -219,14 +273,25 @@ internal sealed partial class ScopeReplay
         Amend(
             AmendmentKind.Withdrawn,
             missing.Where(state =>
-                !ChecksEvidence && state.Request.Kind is RequestKind.Question or RequestKind.RecordRead or RequestKind.RecordChange
+                WithdrawsLeftOut && state.Request.Kind is RequestKind.Question or RequestKind.RecordRead or RequestKind.RecordChange
             )
         );
         expected.Clear();
         return null;
     }
 
-    private Nondeterminism DifferenceOf(Request first, Request? actual, string ending, List<RequestState> required) =>
+    /// <summary>Whether a replay that has left out required requests is held at once.</summary>
+    /// <param name="wasHeld">Whether an earlier execution was held for their absence.</param>
+    protected virtual bool Holds(bool wasHeld) => true;
+
+    /// <summary>Withdraws recorded requests, so that the replay can end without them.</summary>
+    protected void Withdraw(List<RequestState> requests)
+    {
+        Amend(AmendmentKind.Withdrawn, requests);
+        expected.ExceptWith(requests);
+    }
+
+    protected Nondeterminism DifferenceOf(Request first, Request? actual, string ending, List<RequestState> required) =>
         Nondeterminism.Of(
             first,
             actual,
@@ -234,7 +299,7 @@ internal sealed partial class ScopeReplay
             required.ConvertAll(state => state.Request with { Arguments = step.Settings.ArgumentsOf(state.Request) })
         );
 
-    public bool IsAccepted(Nondeterminism difference) =>
+    protected bool IsAccepted(Nondeterminism difference) =>
         Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.Continue, difference.Subject);
 
     /// <summary>A wait that follows an unrecorded await is expected too, because its event may precede that of a wait which is requested sooner.</summary>
@@ -272,7 +337,7 @@ internal sealed partial class ScopeReplay
         state.Request is { Kind: RequestKind.Question, Key: { } id } && step.Settings.Answers.ContainsKey(id);
 
     /// <summary>Whether a request that stays in the history has read the changed record.</summary>
-    private bool IsBuiltOn(RequestState change) =>
+    protected bool IsBuiltOn(RequestState change) =>
         step
             .History.Named(RequestKind.RecordRead, change.Request.Name)
             .Any(read => read.Number > change.Number && !read.IsWithdrawn && !Matcher.IsUnmatched(read));

@@ -5,7 +5,6 @@ internal sealed partial class ScopeScheduler
 {
     /// <summary>Code that has blocked for this long is assumed to wait for a result, as with <c>Task.Result</c>.</summary>
     private static readonly TimeSpan BlockedAfter = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxDefaultLag = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The live calls that have ended. Events that happened during a suspension are ordered by their stored times.</summary>
@@ -44,9 +43,9 @@ internal sealed partial class ScopeScheduler
     /// <summary>Marks the call as waiting until the token fires. The task completes when the step is suspended.</summary>
     public async Task WaitAsync(PendingCall call, Wait wait, TimeSpan inPlace, CancellationToken cancellationToken)
     {
-        var repeatsCall = !Settings.IsStrict && Interrupts(wait);
+        var interrupts = Interrupts(wait);
         var until = Step.Elapsed + inPlace;
-        var waiting = new PendingWait(wait, repeatsCall && InMemoryUntil(wait) is var later && later > until ? later : until);
+        var waiting = new PendingWait(wait, interrupts ? Replay.InPlaceUntil(wait, until, startedAt + (Timeout / 2)) : until);
         lock (Step.Gate)
         {
             call.Waiting = waiting;
@@ -62,11 +61,9 @@ internal sealed partial class ScopeScheduler
         try
         {
             await waiting.Released.Task.WaitAsync(cancellationToken);
-            if (repeatsCall && Settings.Suspension.IsRaised)
+            if (interrupts && Settings.Suspension.IsRaised)
             {
-                Settings.ReportDivergence(
-                    $"The step was suspended inside a call of {Caller!.Call!.Request.Name}, which will run again from its first line."
-                );
+                Replay.SuspendedInCall(Caller!.Call!.Request.Name);
             }
         }
         finally
@@ -105,20 +102,10 @@ internal sealed partial class ScopeScheduler
         Wake();
     }
 
-    /// <summary>Under strict replay, only a question may suspend a call that must not be repeated.</summary>
-    public bool KeepsInMemory(Wait wait) => Settings.IsStrict && Interrupts(wait);
+    /// <inheritdoc cref="ScopeReplay.KeepsCallsInMemory"/>
+    public bool KeepsInMemory(Wait wait) => Replay.KeepsCallsInMemory && Interrupts(wait);
 
     private bool Interrupts(Wait wait) => effect is { MustFinish: true } && wait is { IsAwaited: true } and not Wait.Answer;
-
-    /// <summary>Without strict replay, such a call may use half of its own and of the step's timeout for waits that can end by then.</summary>
-    private TimeSpan InMemoryUntil(Wait wait)
-    {
-        var now = Settings.Now();
-        // The child run may need the slot that its caller occupies.
-        TimeSpan? forSlot = wait is Wait.ChildRuns && !Settings.Replay.HasFreeSlot() ? TimeSpan.FromSeconds(10) : null;
-        var left = ((TimeSpan?[])[forSlot, startedAt + (Timeout / 2) - Step.Elapsed, Settings.PatienceEndsAt - now]).Min()!.Value;
-        return Settings.Replay.SkipTo is not null || (wait is Wait.Timed && wait.EndsAt - now > left) ? TimeSpan.Zero : Step.Elapsed + left;
-    }
 
     /// <summary>Lets a waiting call go on, or ends it with an error. The caller holds the lock.</summary>
     public void Release(PendingCall call, Exception? error = null)
@@ -181,7 +168,7 @@ internal sealed partial class ScopeScheduler
 
         if (hasReturned)
         {
-            Hold(Replay.UndoChanges(actual: null) ?? UndeclaredFallback());
+            Hold(Replay.Ended(Caller is null && thrown is null ? failed.Values : []));
             isClosed = true;
             return Wake;
         }
@@ -197,7 +184,7 @@ internal sealed partial class ScopeScheduler
 
         if (checking > 0 || !ready.TryDequeue(out var call, out _))
         {
-            return unstarted.Count > 0 ? AwaitMissingActs() : null;
+            return unstarted.Count > 0 ? AwaitBlockedCalls() : null;
         }
 
         if (call.Turn is not { } granted)
@@ -213,11 +200,7 @@ internal sealed partial class ScopeScheduler
     /// <summary>Gives unrecorded work, such as a delay or an HTTP request, time to reach the next recorded request.</summary>
     private Action? AwaitReplay()
     {
-        var excess = Step.Elapsed - ActiveAt - (Replay.HasDiverged ? PollInterval : Settings.Replay.Patience);
-        if (
-            (excess < TimeSpan.Zero || (excess < Replay.Lag * 2 && (Settings.IsStrict || excess < MaxDefaultLag)))
-            && !(Settings.Now() > Settings.PatienceEndsAt)
-        )
+        if (Replay.MayCatchUp(Step.Elapsed - ActiveAt) && !(Settings.Now() > Settings.PatienceEndsAt))
         {
             return Poll();
         }
@@ -232,18 +215,14 @@ internal sealed partial class ScopeScheduler
         return null;
     }
 
-    /// <summary>Holds the step unless a parallel branch can still request the recorded acts whose absence blocks a call.</summary>
-    private Action? AwaitMissingActs()
+    private Action? AwaitBlockedCalls()
     {
-        var isActive =
-            Step.Elapsed - ActiveAt < Settings.Replay.Patience
-            || open.Any(call => call is { State: CallState.Running, Request.Kind: RequestKind.Read or RequestKind.Model });
-        if (isActive && !(Settings.Now() > Settings.PatienceEndsAt))
+        if (Replay.Blocked(unstarted, open, Step.Elapsed - ActiveAt) is not { } difference)
         {
             return Poll();
         }
 
-        Hold(Replay.Hold(unstarted));
+        Hold(difference);
         return Wake;
     }
 

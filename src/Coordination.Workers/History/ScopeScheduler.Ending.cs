@@ -102,19 +102,6 @@ internal sealed partial class ScopeScheduler
         }
     }
 
-    /// <summary>An agent that returns without declaring a failure is retried, so the failed call would be made in addition to its fallback.</summary>
-    private Nondeterminism? UndeclaredFallback() =>
-        Settings is not { IsStrict: true, IsOffline: false } || Caller is not null || thrown is not null
-            ? null
-            : (
-                from call in failed.Values
-                where call is { HasReaction: true, Error: EffectFailure { Retryable: true } failure } && Settings.IsUndeclared(failure)
-                from act in Step.History.InScope(Key)
-                where act.Request.IsAct && act.Number > call.Entry.CompletedAfter && act.Request.Key != call.Request.Key
-                where !act.FollowsRetry && Settings.MayHaveActed(act.Request)
-                select Nondeterminism.UndeclaredFallback(call.Request, act.Request)
-            ).FirstOrDefault(difference => !Replay.IsAccepted(difference));
-
     private async Task<T> ExecuteAsync<T>(Func<Task<T>> code)
     {
         Flow.Current = new Flow(this);
@@ -174,10 +161,8 @@ internal sealed partial class ScopeScheduler
         }
 
         open.ExceptWith(ended);
-        // An agent that is asked to stop still gets the result of a call that was in flight, and may complete with it. By default, so does a suspended one.
-        var refused = ended.FindAll(call =>
-            (IsSuspended && (Settings.IsStrict || Caller is not null || !call.HasCalled)) || call.State == CallState.Queued
-        );
+        // An agent that is asked to stop still gets the result of a call that was in flight, and may complete with it.
+        var refused = ended.FindAll(call => (IsSuspended && !Replay.DeliversAfterSuspension(call)) || call.State == CallState.Queued);
         var refusal = refused.Count == 0 ? null : Refusal();
         refused.ForEach(call => call.Error = refusal);
         return () => ended.ForEach(call => RunInline(call, call.Deliver));

@@ -25,7 +25,7 @@ internal sealed partial class ScopeScheduler
     public ScopeScheduler(StepScheduler step, Flow? caller)
     {
         (Step, Caller, effect, startedAt) = (step, caller, caller is null ? null : EffectScope.Current, step.Elapsed);
-        Replay = new ScopeReplay(step, Key);
+        Replay = step.Settings.ReplayOf(step, Key);
         Threads = new ScopeThreads(() =>
         {
             Volatile.Write(ref activeAt, step.Elapsed.Ticks);
@@ -65,10 +65,9 @@ internal sealed partial class ScopeScheduler
     {
         request = InFlow(flow, request);
         var recorded = Replay.Match(request);
-        if (!IsUnwinding && Replay.BypassesChange(request, recorded))
+        if (!IsUnwinding && Replay.Supersedes(request, recorded, out var difference))
         {
-            Replay.Amend(AmendmentKind.Withdrawn, recorded is null ? [] : [recorded]);
-            Hold(Replay.UndoChanges(request));
+            Hold(difference);
         }
         else if (recorded is not null)
         {
@@ -77,18 +76,10 @@ internal sealed partial class ScopeScheduler
 
         if (!IsUnwinding && Replay.Matcher.Ambiguity is var (checkpoint, skipped))
         {
-            var difference = Nondeterminism.AfterCheckpoint(checkpoint, skipped);
-            if (Settings.IsStrict || skipped.Name == nameof(AgentContext.NewId))
-            {
-                Hold(difference);
-            }
-            else
-            {
-                Settings.ReportDivergence(difference.Summary);
-            }
+            Hold(Replay.AfterCheckpoint(checkpoint, skipped));
         }
 
-        request = Replay.Matcher.Locate(request) with
+        request = Replay.Locate(request) with
         {
             Number = Step.History.LastNumber + 1,
             AfterCheckpoint = Replay.Matcher.CheckpointAt(flow.After),

@@ -155,7 +155,7 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
     {
         const string Subject = "The step's output";
         if (
-            context.SessionIfAny?.Scheduler.Settings.IsStrict is true
+            context.SessionIfAny?.Policy.RefusesLossyOutput is true
             && losses.FirstOrDefault(loss => loss.Kind is LossKind.Omitted or LossKind.CaseSensitive) is { } omitted
         )
         {

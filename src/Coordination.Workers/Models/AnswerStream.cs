@@ -11,7 +11,7 @@ namespace Coordination.Workers;
 /// Passes the parts of one model call to the agent while the call collects them for the journal. The call reads the provider's stream at its own
 /// pace, so a slow agent holds no connection and no permit. A tool call and everything after it are held back until the answer is recorded.
 /// </summary>
-internal sealed class AnswerStream(bool isLegacy)
+internal sealed class AnswerStream(bool separatesUsage)
 {
     // The journal keeps these as the detail of a failed call, and a replay acts on them.
     private const string Broken = "The stream failed";
@@ -181,14 +181,13 @@ internal sealed class AnswerStream(bool isLegacy)
     }
 
     /// <summary>
-    /// Agent Framework takes usage without a message id for a message of its own, which would stand between a tool call and its result. The recorded
-    /// prompts of a step that release 0.3 or older began may contain that message.
+    /// Agent Framework takes usage without a message id for a message of its own, which would stand between a tool call and its result.
     /// </summary>
     private ChatResponseUpdate[] UpdatesOf(ChatResponse recorded)
     {
         var updates = recorded.ToChatResponseUpdates();
         updates.LastOrDefault()?.ConversationId = recorded.ConversationId;
-        if (!isLegacy && updates is [.., var last, { MessageId: null } usage] && updates.Length > recorded.Messages.Count)
+        if (!separatesUsage && updates is [.., var last, { MessageId: null } usage] && updates.Length > recorded.Messages.Count)
         {
             (last.Contents, usage.Contents) = ([.. last.Contents, .. usage.Contents], []);
         }

@@ -45,31 +45,22 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         try
         {
             var first = FirstIntent(arguments);
-            var intent = IsRepeatable && session.Legacy is not null ? Repeated(first, call) : first;
+            var intent = IsRepeatable ? session.Policy.Repeated(first) : first;
             if (session.Find(intent.Key) is null && ToolArguments.Problem(InnerFunction, arguments) is { } problem)
             {
                 return new ToolFailure(ReasonCode.ContractInvalid, problem);
             }
 
-            if (session.Legacy is not { Reads: var reads })
-            {
-                return await ScheduleAsync(session.Scheduler, first with { TargetCheck = TargetCheck, Rules = Rules }, arguments, call);
-            }
-
-            session.Legacy.Values.Calling(intent.Key);
-            var result = await session.ScheduleAsync(
-                intent.Request,
-                added => added with { Key = intent.Key },
-                _ => PerformAsync(intent with { TargetCheck = TargetCheck }, arguments),
-                CancellationToken.None
+            intent = intent with { TargetCheck = TargetCheck };
+            return await (
+                session.Policy.CallWithoutHistoryAsync(
+                    intent,
+                    first.Key,
+                    () => PerformAsync(intent, arguments),
+                    IsRepeatable,
+                    WhenDuplicate
+                ) ?? ScheduleAsync(session.Scheduler, intent with { Rules = Rules }, arguments, call)
             );
-            if (call is null || (!IsRepeatable && WhenDuplicate is null))
-            {
-                return result;
-            }
-
-            reads.Add(first.Key, call);
-            return !IsRepeatable && reads.Before(first.Key, call) > 0 ? WhenDuplicate!(result) : result;
         }
         catch (ArgumentException wrong)
         {
@@ -91,7 +82,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     public bool HasUsedScope(AIFunctionArguments arguments)
     {
         if (
-            session is not { Legacy: null, Scheduler: var scheduler }
+            session is not { Policy.HasHistory: true, Scheduler: var scheduler }
             || tool is { Scope.Count: 0 } or { Class: EffectClass.Pure or EffectClass.Idempotent }
         )
         {
@@ -152,12 +143,6 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         var intent = session.Intent(tool, ToolArguments.Of(InnerFunction, arguments), isRead ? null : decision);
         return isRead || UndeclaredRepetition is not null ? session.KeyedByArguments(intent, UndeclaredRepetition ?? 0) : intent;
     }
-
-    /// <summary>An earlier release answered a repeated read with its first result, and the prompts of a step that it began contain that.</summary>
-    private EffectIntent Repeated(EffectIntent first, FunctionInvocationContext? call) =>
-        call is not null && session.Legacy!.Reads.Before(first.Key, call) is > 0 and var repetition && !session.ModelKeys.HasLegacyCalls
-            ? session.KeyedByArguments(first, repetition)
-            : first;
 
     private async Task<object?> PerformAsync(EffectIntent intent, AIFunctionArguments arguments)
     {

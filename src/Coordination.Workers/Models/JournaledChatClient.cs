@@ -23,7 +23,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
     )
     {
         var prompt = messages as IList<ChatMessage> ?? [.. messages];
-        session.Legacy?.Values.Calling(PromptHash.OfLastText(prompt));
+        session.Policy.Prompting(prompt);
         return AnswerAsync(prompt, options, stream: null, cancellationToken);
     }
 
@@ -43,7 +43,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         }
 
         var failedBefore = session.Models.Failed;
-        var (response, _) = await CallAsync(prompt, options, legacyFormat: null, cancellationToken, stream);
+        var (response, _) = await CallAsync(prompt, options, answerType: null, cancellationToken, stream);
         if (session.Models.HasUnanswered)
         {
             session.Models.Answered(PromptHasher.Of(session).SubjectOf(prompt, options), failedBefore);
@@ -53,7 +53,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
 
         async Task<(ChatResponse, bool, Rejection?)> JudgeAsync(IList<ChatMessage> asked)
         {
-            var (answer, _) = await CallAsync(asked, options, legacyFormat: null, cancellationToken);
+            var (answer, _) = await CallAsync(asked, options, answerType: null, cancellationToken);
             var isFinal = !answer.Messages.SelectMany(message => message.Contents).OfType<FunctionCallContent>().Any();
             return (
                 answer,
@@ -70,8 +70,8 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
     )
     {
         var prompt = messages as IList<ChatMessage> ?? [.. messages];
-        session.Legacy?.Values.Calling(PromptHash.OfLastText(prompt));
-        var stream = new AnswerStream(isLegacy: session.Legacy is not null);
+        session.Policy.Prompting(prompt);
+        var stream = new AnswerStream(session.Policy.SeparatesUsage);
         // A check must see the whole answer first. A broken stream suspends the step, which would leave an enclosing effect in doubt.
         var isLive = InnerClient.GetService<CheckedChatClient>() is null && EffectScope.Current is not { MustFinish: true };
         await foreach (var update in stream.PartsAsync(AnswerAsync(prompt, options, isLive ? stream : null, cancellationToken)))
@@ -83,13 +83,13 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
     /// <summary>Returns the response, and whether an earlier release recorded it.</summary>
     /// <param name="prompt">The messages.</param>
     /// <param name="options">The model's options.</param>
-    /// <param name="legacyFormat">Makes the response format that an earlier release sent instead of the one in the options.</param>
+    /// <param name="answerType">The type of a typed answer, for which an earlier release sent another response format.</param>
     /// <param name="cancellationToken">The caller's token.</param>
     /// <param name="stream">Takes the parts as they arrive; null asks for the whole answer.</param>
     public async Task<(ChatResponse Response, bool IsLegacy)> CallAsync(
         IList<ChatMessage> prompt,
         ChatOptions? options,
-        Func<ChatResponseFormat>? legacyFormat,
+        Type? answerType,
         CancellationToken cancellationToken,
         AnswerStream? stream = null
     )
@@ -125,7 +125,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
                 Check = AnswerCheck.Current(this),
                 Stream = stream,
             };
-            return tries.CallAsync(legacyFormat, cancellationToken);
+            return tries.CallAsync(answerType, cancellationToken);
         }
     }
 

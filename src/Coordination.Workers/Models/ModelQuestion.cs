@@ -31,7 +31,7 @@ internal static class ModelQuestion
         async Task<(ChatResponse, bool, Rejection?)> JudgeAsync(IList<ChatMessage> prompt)
         {
             var (response, isLegacy) = client is JournaledChatClient journaled
-                ? await journaled.CallAsync(prompt, options, LegacyPrompts.FormatOf<T>, cancellationToken)
+                ? await journaled.CallAsync(prompt, options, typeof(T), cancellationToken)
                 : (await client.GetResponseAsync(prompt, options, cancellationToken), false);
             // An earlier release may have acted on its verdict, so its answers are judged by its rules.
             var (json, rules) = isLegacy

@@ -26,10 +26,7 @@ internal sealed class ModelTries(
     public AnswerStream? Stream { get; init; }
 
     /// <inheritdoc cref="JournaledChatClient.CallAsync"/>
-    public async Task<(ChatResponse Response, bool IsLegacy)> CallAsync(
-        Func<ChatResponseFormat>? legacyFormat,
-        CancellationToken cancellationToken
-    )
+    public async Task<(ChatResponse Response, bool IsLegacy)> CallAsync(Type? answerType, CancellationToken cancellationToken)
     {
         var (usable, cause) = Usable();
         var (forms, parts) = PromptHasher.Of(session).Hash(prompt, options);
@@ -76,7 +73,7 @@ internal sealed class ModelTries(
             throw;
         }
 
-        ModelKey? TakeOlder() => older = session.Legacy is null ? null : TakeLegacy(legacyFormat, usable[0].To);
+        ModelKey? TakeOlder() => older = session.Policy.TakeOlderAnswer(prompt, options, answerType, usable[0].To);
 
         ModelKey? TakeRecorded() =>
             hashes
@@ -200,7 +197,7 @@ internal sealed class ModelTries(
                     ChatSpan.Describe(span, fresh?.Usage, sent.Value.Messages, options, fresh?.Response, withContent),
             },
         };
-        session.Legacy?.Values.Calling(intent.Key);
+        session.Policy.Calling(intent.Key);
         var answer = await session.RequestAsync(
             intent,
             async (_, token) => RecordedResponse.Write((fresh = await ObtainAsync(key, route, sent.Value, token)).Response),
@@ -353,23 +350,6 @@ internal sealed class ModelTries(
         }
 
         session.Conversations.Stored.Note(prompt, options?.ConversationId, response, route.To, hasLostMessages);
-    }
-
-    private ModelKey? TakeLegacy(Func<ChatResponseFormat>? format, ModelAddress to)
-    {
-        if (!session.ModelKeys.HasLegacyCalls)
-        {
-            return null;
-        }
-
-        var asked = options;
-        if (format is not null)
-        {
-            asked = options!.Clone();
-            asked.ResponseFormat = format();
-        }
-
-        return LegacyPrompts.Find(prompt, asked, session.Resumed, hash => session.ModelKeys.TakeRecorded(hash, [to], legacyOnly: true));
     }
 
     /// <summary>Builds the intent's arguments. <see cref="PromptWriter"/> adds the prompt.</summary>

@@ -59,9 +59,6 @@ internal static class PromptHash
         return whole;
     }
 
-    /// <summary>Tells the calls of parallel branches apart, at little cost.</summary>
-    public static string OfLastText(IEnumerable<ChatMessage> prompt) => Digest.Of(prompt.LastOrDefault()?.Text ?? "");
-
     public static IEnumerable<JsonObject> ContentsOf(JsonObject basic) =>
         basic["messages"]!.AsArray().SelectMany(message => message?["contents"]?.AsArray() ?? []).OfType<JsonObject>();
 

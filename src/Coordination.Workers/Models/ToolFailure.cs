@@ -22,7 +22,7 @@ internal sealed class ToolFailure(string code, string? detail)
     /// <summary>Null where the arguments were refused before any call.</summary>
     internal EffectFailure? Cause { get; }
 
-    /// <summary>What an earlier release told the model with this failure, once <see cref="LegacyPrompts"/> has found it out.</summary>
+    /// <summary>What an earlier release told the model with this failure, once the legacy replay has found it out.</summary>
     internal IReadOnlyList<string>? LegacyStillWorks { get; set; }
 
     /// <summary>Whether a tool's result is this, or <see cref="EffectFailure.ToModel"/>.</summary>

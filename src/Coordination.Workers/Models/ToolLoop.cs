@@ -30,7 +30,7 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
     )
     {
         List<ChatMessage> prompt = [.. Answerable(messages)];
-        session.Legacy?.Values.Calling(PromptHash.OfLastText(prompt));
+        session.Policy.Prompting(prompt);
         return base.GetResponseAsync(prompt, WithApprovals(options), cancellationToken);
     }
 

@@ -82,7 +82,7 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
             }
         }
 
-        await (session().Legacy is not null ? Timing.TurnAsync(intent.Key) : Task.CompletedTask);
+        await (session().Policy.HasHistory ? Task.CompletedTask : Timing.TurnAsync(intent.Key));
         if (move is not (EffectMove.Call or EffectMove.Probe))
         {
             return;

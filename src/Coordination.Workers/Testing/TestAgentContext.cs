@@ -273,7 +273,7 @@ public sealed partial class TestAgentContext : AgentContext
                 Tenant = Tenant,
                 Definition = TestDefinition,
                 Offline = course,
-                StrictReplay = StrictReplay,
+                Policy = ReplayPolicies.For(StrictReplay),
                 StrictChecks = StrictChecks,
                 Replay = () =>
                     new ReplaySettings

@@ -51,7 +51,7 @@ internal sealed class Execution : AgentContext, IEffectJournal, IDisposable
         CurrentStep.Value = new StepCaller(RunId, StepId, AgentType, null!)
         {
             FlushAsync = Session.FlushAsync,
-            History = Session.Legacy is null ? Session : null,
+            History = Session.Policy.HasHistory ? Session : null,
         };
         var output = RunAsync(agent);
         await ((Task)output).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

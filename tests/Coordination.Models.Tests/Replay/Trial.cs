@@ -171,7 +171,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
                 Input = default,
                 TimeoutMs = 0,
             },
-            StrictReplay = isStrict,
+            Policy = ReplayPolicies.For(isStrict),
             Replay = () =>
                 new ReplaySettings
                 {

@@ -10,12 +10,12 @@ namespace Coordination.Workers;
 /// 2. a wait is journaled and then checks again. A sender wakes the steps that have such a record, so one of the two sees the other;
 /// 3. the wait polls while the attempt keeps its slot, and suspends the attempt once that is idle.
 /// </summary>
-internal sealed partial class Mailbox(SessionSettings settings, StepJournal journal, Suspension suspension)
+internal sealed class Mailbox(SessionSettings settings, StepJournal journal, Suspension suspension)
 {
     private const int MaxCalls = 100_000;
 
     /// <summary>Resuming a step can take this long, so a shorter wait keeps its slot.</summary>
-    private static readonly TimeSpan InSlot = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan InSlot = TimeSpan.FromSeconds(1);
     private static readonly (TimeSpan First, TimeSpan Longest) PollInterval = (
         TimeSpan.FromMilliseconds(20),
         TimeSpan.FromMilliseconds(500)
@@ -189,7 +189,7 @@ internal sealed partial class Mailbox(SessionSettings settings, StepJournal jour
         }
     }
 
-    private sealed record Message(string Name) : Wait(WaitReason.Message, $"a message '{Name}'")
+    internal sealed record Message(string Name) : Wait(WaitReason.Message, $"a message '{Name}'")
     {
         public override bool IsAwaited => true;
     }

@@ -25,9 +25,6 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
     /// <summary>In an offline replay, a client that names no model stands for the recorded one, and endpoints do not count.</summary>
     public bool IsOffline { get; init; }
 
-    /// <summary>Whether the step was begun by a release that built prompts differently.</summary>
-    public bool HasLegacyCalls => ledger.Where(IsLegacy).Count > 0;
-
     /// <summary>Whether the journal has answers that this attempt has not asked for, as when its prompts contain the time. Each replay then pays again.</summary>
     public bool HasUnusedAnswers
     {
@@ -65,15 +62,15 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
     /// <summary>The record of this prompt and model that is next in line; null if there is none.</summary>
     /// <param name="hash">The prompt's hash.</param>
     /// <param name="to">The model that the call addresses, and its fallbacks.</param>
-    /// <param name="legacyOnly">The hash is of the prompt as an earlier release built it.</param>
-    public ModelKey? TakeRecorded(string hash, List<ModelAddress> to, bool legacyOnly = false)
+    /// <param name="only">Limits the records that count.</param>
+    public ModelKey? TakeRecorded(string hash, List<ModelAddress> to, Func<EffectState, bool>? only = null)
     {
         lock (gate)
         {
             var records = InOrder(hash)
                 .FindAll(call =>
                     !taken.Contains(call.Key)
-                    && (!legacyOnly || IsLegacy(call))
+                    && only?.Invoke(call) is not false
                     && to.Exists(one => IsSameModel(call, one))
                     && IsSameScope(call)
                 );
@@ -87,6 +84,8 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
             return found is not null && taken.Add(found.Key) ? new ModelKey(found.Key, hash) : null;
         }
     }
+
+    public bool HasCall(Func<EffectState, bool> condition) => ledger.Where(condition).Count > 0;
 
     /// <summary>Orders the hashes of a prompt's <see cref="CanonicalForms"/> for lookups. The verbatim one counts only if the journal has it.</summary>
     public string[] Candidates(string[] hashes) =>
@@ -146,11 +145,6 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
         var count = ledger.Where(call => call.ArgsHash == hash && StopScopes.IsModelCall(call.Tool)).Count;
         return [.. Keys(hash).Take(count + MaxGap).Select(ledger.Find).OfType<EffectState>().Take(count)];
     }
-
-    private static bool IsLegacy(EffectState call) =>
-        call is { Class: EffectClass.Pure, Status: EffectStatus.Succeeded or EffectStatus.Failed, Calls: > 0 }
-        && StopScopes.IsModelCall(call.Tool)
-        && ModelAddress.In(call.Args) is null or { IsLegacy: true };
 
     // The first release recorded no address.
     private bool IsSameModel(EffectState call, ModelAddress to) =>

@@ -64,7 +64,7 @@ internal sealed class CallResults(SessionSettings settings, StepJournal journal)
     private T Despite<T>(ValueLoss loss, EffectIntent intent, JsonElement recorded, T restored)
     {
         var isFirst = originals.TryGetValue(intent.Key, out var original);
-        if (isFirst ? settings.StrictReplay || settings.StrictChecks : loss.Persists(recorded, restored))
+        if (isFirst ? journal.Policy.RefusesLossyResults || settings.StrictChecks : loss.Persists(recorded, restored))
         {
             throw new PermanentFailure(Describe(loss, intent), ReasonCode.ContractInvalid);
         }

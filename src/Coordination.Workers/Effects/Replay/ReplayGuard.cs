@@ -35,10 +35,7 @@ internal sealed class ReplayGuard(
 
     /// <summary>Effects that the step made earlier and that this attempt has not requested, because the agent took another path.</summary>
     public IReadOnlyList<EffectState> Forgotten =>
-        Unrequested(
-            journal.Legacy is not null ? null : journal.Scheduler.ExcusedKeys(afterRetry: false),
-            effect => effect.Status is EffectStatus.Succeeded or EffectStatus.Accepted
-        );
+        Unrequested(journal.Policy.LeftOutEffects(), effect => effect.Status is EffectStatus.Succeeded or EffectStatus.Accepted);
 
     public void Requested(string key)
     {
@@ -123,7 +120,7 @@ internal sealed class ReplayGuard(
     /// </summary>
     private IReadOnlyList<EffectState> Undecided(EffectIntent intent)
     {
-        var excused = journal.Legacy is not null ? null : journal.Scheduler.ExcusedKeys(afterRetry: settings.StrictReplay);
+        var excused = journal.Policy.GuardedEffects();
         if (excused is { Count: 0 })
         {
             return [];

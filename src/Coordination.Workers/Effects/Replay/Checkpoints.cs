@@ -1,54 +1,36 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
 
 namespace Coordination.Workers;
 
+/// <summary>Saves and finds the values of a step's checkpoints.</summary>
+internal interface ICheckpointStore
+{
+    Task KeepAsync(string name, JournalRecord record);
+
+    byte[]? Find(string name);
+}
+
 /// <summary>Named checkpoints that a step saves for its later attempts.</summary>
-internal sealed class Checkpoints(EffectSession session, StepJournal journal, CheckpointHistory? history)
+internal sealed class Checkpoints(EffectSession session, StepJournal journal, ICheckpointStore store)
 {
     public const string TimeoutPrefix = "in time:";
+    public const string Prefix = "kept:";
 
-    private const string Prefix = "kept:";
     private const int MostName = 100;
     private const int MostBytes = 64 * 1024;
-
-    /// <summary>The last value of each name, for a step without a history.</summary>
-    private readonly ConcurrentDictionary<string, byte[]> values = new(
-        session
-            .Resumed.Where(IsCheckpoint)
-            .GroupBy(
-                record => record.Tool![Prefix.Length..],
-                (name, all) => KeyValuePair.Create(name, all.Last().Result!),
-                StringComparer.Ordinal
-            ),
-        StringComparer.Ordinal
-    );
 
     public Task KeepAsync<T>(string name, T value)
     {
         // An async method would hide the request from the caller's flow.
         try
         {
-            var record = RecordOf(name, value);
-            return history?.KeepAsync(name, record) ?? AppendAsync(name, record);
+            return store.KeepAsync(name, RecordOf(name, value));
         }
         catch (Exception refused) when (refused is ArgumentException or PermanentFailure)
         {
             return Task.FromException(refused);
         }
     }
-
-    private Task<byte[]> AppendAsync(string name, JournalRecord record) =>
-        session.ScheduleAsync(
-            new Request(RequestKind.Checkpoint, name),
-            allocate: null,
-            async _ =>
-            {
-                await journal.AppendAsync(record);
-                return values[name] = record.Result!;
-            },
-            CancellationToken.None
-        );
 
     private JournalRecord RecordOf<T>(string name, T value)
     {
@@ -79,9 +61,7 @@ internal sealed class Checkpoints(EffectSession session, StepJournal journal, Ch
         && !tool.StartsWith(Prefix + TimeoutPrefix, StringComparison.Ordinal);
 
     public T Find<T>(string name, T otherwise) =>
-        (history is null ? values.GetValueOrDefault(name) : history.Find(name)) is { } json
-            ? AgentJson.Read<T>(JsonElement.Parse(json), AgentJson.Reading)!
-            : otherwise;
+        store.Find(name) is { } json ? AgentJson.Read<T>(JsonElement.Parse(json), AgentJson.Reading)! : otherwise;
 
     public static bool IsCheckpoint(JournalRecord record) =>
         record is { Kind: JournalKind.Decision, Key: null, Result: not null, Tool: { } tool }

@@ -112,7 +112,7 @@ internal sealed class StepFailures(StepJournal journal)
     {
         lock (gate)
         {
-            journal.Legacy?.Fallbacks.Followed(open.Values);
+            journal.Policy.ActedAfter(open.Values);
         }
     }
 
@@ -124,7 +124,7 @@ internal sealed class StepFailures(StepJournal journal)
             working.Add(state.Tool);
             if (state.Class != EffectClass.Pure || StopScopes.IsModelCall(state.Tool))
             {
-                journal.Legacy?.Fallbacks.Followed(open.Values);
+                journal.Policy.ActedAfter(open.Values);
             }
         }
     }
@@ -136,7 +136,7 @@ internal sealed class StepFailures(StepJournal journal)
         lock (gate)
         {
             declared = Remove(one => failure is null || IsSame(one, failure));
-            declared.ForEach(one => journal.Legacy?.Fallbacks.Record(one));
+            declared.ForEach(journal.Policy.FellBack);
             if (missing.Count < MostMissing)
             {
                 missing.Add(Text.Bounded(what, 500));
@@ -217,7 +217,7 @@ internal sealed class StepFailures(StepJournal journal)
     {
         lock (gate)
         {
-            Remove(one => IsSame(one, failure)).ForEach(one => journal.Legacy?.Fallbacks.Record(one));
+            Remove(one => IsSame(one, failure)).ForEach(journal.Policy.FellBack);
         }
     }
 

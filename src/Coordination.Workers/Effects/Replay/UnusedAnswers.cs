@@ -47,7 +47,7 @@ internal sealed class UnusedAnswers(EffectSession session)
 
     private List<string> Find(Func<RequestState, bool> isDropped)
     {
-        if (session.Legacy is not null || session.Scheduler.Settings.Answers.Count == 0)
+        if (!session.Policy.HasHistory || session.Scheduler.Settings.Answers.Count == 0)
         {
             return [];
         }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Schema;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
@@ -58,8 +59,8 @@ internal static class LegacyPrompts
             Enumerable.Reverse(PromptHash.Hashes(whole)).Select(take).FirstOrDefault(found => found is not null);
     }
 
-    public static ChatResponseFormat FormatOf<T>() =>
-        ChatResponseFormat.ForJsonSchema(JsonSerializer.SerializeToElement(AgentJson.SchemaOf<T>()), typeof(T).Name);
+    public static ChatResponseFormat FormatOf(Type answer) =>
+        ChatResponseFormat.ForJsonSchema(JsonSerializer.SerializeToElement(AgentJson.Options.GetJsonSchemaAsNode(answer)), answer.Name);
 
     /// <summary>
     /// What the failures may have told, the likeliest first: the tools that had succeeded in this attempt (serial calls), those before the failure in the

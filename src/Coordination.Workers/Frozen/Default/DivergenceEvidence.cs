@@ -1,10 +1,10 @@
 namespace Coordination.Workers;
 
 /// <summary>
-/// Decides, without strict replay, whether a call may start although the replay has left out recorded requests. A throttled branch that has not made its request
+/// Decides whether a call may start although the replay has left out recorded requests. A throttled branch that has not made its request
 /// yet looks like one that never will, so the call is held only on evidence that it repeats or contradicts one of them. Pure.
 /// </summary>
-internal sealed class DivergenceEvidence(StepHistory history, RequestMatcher matcher, string? scope, SchedulerSettings settings)
+internal sealed class DivergenceEvidence(StepHistory history, DefaultMatcher matcher, string? scope, SchedulerSettings settings)
 {
     /// <summary>The reads and model calls that this execution has made in place of completed ones.</summary>
     public IEnumerable<RequestState> FreshResults =>

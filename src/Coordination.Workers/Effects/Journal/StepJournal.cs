@@ -18,12 +18,12 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
     /// <summary>Is set when the journal has been read, before the agent starts.</summary>
     public StepScheduler Scheduler { get; private set; } = null!;
 
-    /// <summary>Null unless a release up to 0.3 began the step.</summary>
-    public LegacyJournal? Legacy { get; private set; }
+    /// <inheritdoc cref="Scheduler"/>
+    public ReplayPolicy Policy { get; private set; } = null!;
 
     /// <summary>Stores the scheduler's history with every append from now on, unless the step was begun without one.</summary>
-    public void Use(StepScheduler scheduler, LegacyJournal? legacy) =>
-        (Scheduler, Legacy, history) = (scheduler, legacy, legacy is null ? new HistoryWriter(scheduler, journal, Decision) : null);
+    public void Use(StepScheduler scheduler, ReplayPolicy policy) =>
+        (Scheduler, Policy, history) = (scheduler, policy, policy.HasHistory ? new HistoryWriter(scheduler, journal, Decision) : null);
 
     /// <summary>The database clock as this process knows it.</summary>
     public DateTimeOffset Now => journal.Now;

@@ -1,8 +1,19 @@
 namespace Coordination.Workers;
 
-// Without strict replay, a flow may leave its recorded path, for example with a changed prompt. It keeps the ids, sleeps, messages and answers of that path.
-internal sealed partial class RequestMatcher
+/// <summary>A flow may leave its recorded path, for example with a changed prompt. It keeps the ids, sleeps, messages and answers of that path.</summary>
+internal sealed class DefaultMatcher(StepScheduler step, string? scope) : RequestMatcher(step, scope)
 {
+    private readonly StepHistory history = step.History;
+
+    /// <summary>Whether a request of this execution has followed an unrecorded await.</summary>
+    public bool HasLagged { get; private set; }
+
+    public override RequestState? Match(Request request)
+    {
+        HasLagged |= request.LagMs > 0;
+        return base.Match(request);
+    }
+
     /// <summary>Returns a new request with its <see cref="Request.Origin"/> and <see cref="Request.Replaces"/>.</summary>
     public Request Locate(Request request)
     {
@@ -21,19 +32,26 @@ internal sealed partial class RequestMatcher
 
     /// <summary>Returns the recorded question that a request would replace, unless one has the request's text.</summary>
     public RequestState? Reworded(Request question) =>
-        First(byIdentity.GetValueOrDefault(question.Identity), question) is null && Locate(question).Replaces is { } number
-            ? history.Find(number)
-            : null;
+        FirstEqual(question) is null && Locate(question).Replaces is { } number ? history.Find(number) : null;
+
+    protected override RequestState? AtOtherPosition(Request request) =>
+        (request.IsNameless ? Inherited(request) : FirstEqual(request)) ?? OfReplacedAnswer(request);
+
+    protected override bool MayBeKept(RequestState state) => !state.IsReplaced;
+
+    /// <summary>Unrecorded work before a checkpoint is never repeated, even if that decides a race.</summary>
+    protected override bool KeepsRaces(RequestState read, RequestState checkpoint) =>
+        checkpoint.Request.LagMs > 0 || base.KeepsRaces(read, checkpoint);
 
     /// <summary>Returns an equal request of the path that the flow has left. Its text identifies a question wherever it was asked.</summary>
     private RequestState? Inherited(Request request) =>
-        IsStrict || First(byIdentity.GetValueOrDefault(request.Identity), request) is not { } first ? null
+        FirstEqual(request) is not { } first ? null
         : request.Kind == RequestKind.Question ? first
         : Bypassed(request).FirstOrDefault(state => state.Request.Identity == request.Identity);
 
     /// <summary>A fresh model answer has new call ids. Returns the equal request that a tool call of the replaced answer has made.</summary>
     private RequestState? OfReplacedAnswer(Request request) =>
-        IsStrict || request.BranchOfToolCall is not { } branch
+        request.BranchOfToolCall is not { } branch
             ? null
             : Unmatched
                 .SkipWhile(state => state is not ({ Request.Kind: RequestKind.Model } and ({ IsExcused: true } or { IsUnordered: true })))
@@ -48,7 +66,7 @@ internal sealed partial class RequestMatcher
     /// <summary>Returns the unmatched requests that continue the flow from the position at which it left its recorded path, oldest first.</summary>
     private IEnumerable<RequestState> Bypassed(Request request)
     {
-        if (IsStrict || unmatched.Count == 0)
+        if (!HasUnmatched)
         {
             yield break;
         }

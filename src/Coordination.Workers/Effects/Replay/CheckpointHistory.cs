@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Workers;
 
 /// <summary>A checkpoint is a position in the history: the flow that reads it continues there, and parallel flows replay as usual.</summary>
-internal sealed class CheckpointHistory(EffectSession session, StepScheduler scheduler, StepJournal journal, ILogger logger)
+internal class CheckpointHistory(EffectSession session, StepScheduler scheduler, StepJournal journal, ILogger logger) : ICheckpointStore
 {
     /// <summary>The stored values, by the number of the request that saved them.</summary>
     private readonly Dictionary<int, byte[]> stored = session
@@ -128,7 +128,12 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
         }
     }
 
-    /// <summary>Whether a replay saves another value. If that is because <c>Kept</c> has passed over the checkpoint, the step starts again and skips to it.</summary>
+    /// <summary>Notes that a replay saves another value than the recorded one. The caller holds the lock.</summary>
+    /// <param name="call">The call of <c>KeepAsync</c>.</param>
+    /// <param name="newer">The stored checkpoints that are newer than the one which <c>Kept</c> has returned.</param>
+    protected virtual void SavesAnotherValue(PendingCall call, IReadOnlySet<RequestState> newer) { }
+
+    /// <summary>Whether a replay saves another value.</summary>
     private bool HasChanged(PendingCall call, JournalRecord record)
     {
         lock (scheduler.Gate)
@@ -138,31 +143,8 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
                 return false;
             }
 
-            if (scheduler.Settings is not { IsStrict: false, IsOffline: false } || !passedOver.Contains(call.Entry))
-            {
-                return true;
-            }
-
-            if (call.Request.ChangesMessages)
-            {
-                throw new PermanentFailure(
-                    $"The code before the checkpoint '{call.Request.Name}' changes the conversation's history, so a replay cannot skip it, but it now saves "
-                        + "another value. Change the history after the last KeepAsync, or take changing values from the context."
-                );
-            }
-
-            // Checkpoints that directly follow their read are pinned at once, so that a wide fan-out starts again only once.
-            scheduler.Append(
-                new Amendment(
-                    AmendmentKind.Pinned,
-                    [
-                        .. passedOver
-                            .Where(one => one.Request.Name == call.Request.Name || one.CheckpointReads.Contains(one.Request.After))
-                            .Select(one => one.Number),
-                    ]
-                )
-            );
-            throw session.Suspension.Raise(new SuspendSignal(new Wait.Backoff(journal.Now, "The step continues at its last checkpoint.")));
+            SavesAnotherValue(call, passedOver);
+            return true;
         }
     }
 

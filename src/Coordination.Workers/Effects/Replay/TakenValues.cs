@@ -29,10 +29,5 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random)
     public double NextRandom() =>
         double.Parse(Take(nameof(NextRandom), () => random().ToString("R", CultureInfo.InvariantCulture)), CultureInfo.InvariantCulture);
 
-    private string Take(string name, Func<string> make)
-    {
-        var request = new Request(RequestKind.Value, name);
-        return journal.Legacy?.Values.Take(ToolOf(request)!, make)
-            ?? journal.Scheduler.Take(request, added => added with { Value = make() }).Request.Value!;
-    }
+    private string Take(string name, Func<string> make) => journal.Policy.TakeValue(new Request(RequestKind.Value, name), make);
 }

@@ -1,0 +1,53 @@
+namespace Coordination.Workers;
+
+/// <summary>Races the agent's work against a durable sleep. The order of the history decides the race, so it needs no record of its own.</summary>
+internal static class TimeoutRace
+{
+    public static async Task<T> RunAsync<T>(
+        StepScheduler scheduler,
+        string name,
+        TimeSpan limit,
+        Func<CancellationToken, Task> startSleep,
+        Func<CancellationToken, Task<T>> wait,
+        CancellationToken cancellationToken
+    )
+    {
+        var expiry = CancellationTokenSource.CreateLinkedTokenSource(scheduler.Current.TimeLimit);
+        var race = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var (token, winner) = (race.Token, new TaskCompletionSource<T>());
+        _ = CompeteAsync(ExpireAsync(startSleep(token)), cancels: expiry);
+        Flow.Current = scheduler.Current with { TimeLimit = expiry.Token };
+        _ = CompeteAsync(WorkAsync(), cancels: null);
+        return await winner.Task;
+
+        async Task<T> WorkAsync() => await wait(token);
+
+        async Task<T> ExpireAsync(Task sleep)
+        {
+            await sleep;
+            throw TimeLimits.Passed(name, limit);
+        }
+
+        // The limit cancels the work itself, because AskPerson blocks the thread that started the work.
+        async Task CompeteAsync(Task<T> arm, CancellationTokenSource? cancels)
+        {
+            await ((Task)arm).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (Interlocked.Exchange(ref race, null) is not { } decided)
+            {
+                return;
+            }
+
+            using (decided)
+            {
+                // After a suspension the work goes on, so that its next call can resume the step.
+                if (!scheduler.Settings.Suspension.BlocksCaller)
+                {
+                    cancels?.Cancel();
+                    decided.Cancel();
+                }
+            }
+
+            winner.SetFromTask(arm);
+        }
+    }
+}
