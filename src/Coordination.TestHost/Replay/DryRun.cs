@@ -71,6 +71,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
             Definition = agent.Definition,
             ContinuesFrom = [.. agent.Options.ContinuesFrom],
             Policy = ReplayPolicies.For(agent.Options.StrictReplay),
+            KeepModelAnswers = agent.Options.KeepModelAnswers,
             Offline = Course,
             InPlaceOfCall = intent => Unmade(intent.Key),
             Replay = () => explains ? new ReplaySettings { Patience = TimeSpan.FromMilliseconds(200) } : new ReplaySettings(),

@@ -42,6 +42,9 @@ internal sealed record SessionSettings
     /// <summary>Chooses the step's replay policy, once its journal has been read.</summary>
     public Func<EffectSession, ReplayPolicy> Policy { get; init; } = session => new ReplayPolicy(session);
 
+    /// <inheritdoc cref="AgentOptions.KeepModelAnswers"/>
+    public bool KeepModelAnswers { get; init; }
+
     /// <summary>Whether <see cref="EffectSession.WarnOrRefuse"/> refuses.</summary>
     public bool StrictChecks { get; init; }
 

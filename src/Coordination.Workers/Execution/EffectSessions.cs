@@ -72,6 +72,7 @@ internal sealed class EffectSessions(
                 WaitInPlace = () => StepExecutor.WaitInPlace(attempt.Agent),
                 HalfOfTimeout = claim.ClaimedAt + TimeSpan.FromMilliseconds(claim.Command.TimeoutMs / 2),
                 Policy = ReplayPolicies.For(attempt.Agent.Options.StrictReplay),
+                KeepModelAnswers = attempt.Agent.Options.KeepModelAnswers,
                 StrictChecks = strictChecks is not null,
                 Replay = () => ReplayOf(attempt),
                 Stop = attempt.Stopped,

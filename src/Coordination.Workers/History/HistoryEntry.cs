@@ -20,6 +20,8 @@ internal abstract record HistoryEntry;
 /// <param name="Hash">Stands for the arguments, the prompt, the plan or the question's text.</param>
 internal sealed record Request(RequestKind Kind, string Name, string? Hash = null) : HistoryEntry
 {
+    public const string EmbeddingForm = "embedding";
+
     /// <summary>Rises within the step, from 1.</summary>
     public int Number { get; init; }
 
@@ -43,6 +45,12 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
 
     /// <summary>The model that a prompt addresses. A request that names none matches any.</summary>
     public string? Model { get; init; }
+
+    /// <summary>What a model is asked for: text, JSON of a named type, tool calls or an embedding. Null in the records of release 0.4.</summary>
+    public string? Form { get; init; }
+
+    /// <summary>The earlier requests whose results the same execution gave to requests equal to this one. A replay must match them first.</summary>
+    public int[]? KeptEquals { get; init; }
 
     /// <summary>The tool whose call a question approves.</summary>
     public string? Tool { get; init; }
@@ -86,6 +94,8 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
     internal bool IsNameless =>
         Kind is RequestKind.Value or RequestKind.Sleep or RequestKind.RecordRead or RequestKind.Question
         || this is { Kind: RequestKind.Message, Hash: null };
+
+    internal bool IsPrompt => Kind == RequestKind.Model && Form != EmbeddingForm;
 
     internal bool IsAwaited => IsAct || IsWait || Kind is RequestKind.Checkpoint or RequestKind.Read or RequestKind.Model;
 

@@ -22,19 +22,39 @@ internal class RequestMatcher
     /// <summary>Whether a person has decided that every call after a checkpoint is a new one.</summary>
     private readonly bool ignoresSkipped;
 
+    /// <inheritdoc cref="AgentOptions.KeepModelAnswers"/>
+    private readonly bool keepsModelAnswers;
+
+    /// <summary>The recorded prompts that an earlier execution has matched with changed ones.</summary>
+    private readonly HashSet<RequestState> keptEarlier = [];
+    private ChangedRequests? changed;
+
     public RequestMatcher(StepScheduler step, string? scope)
     {
         keepsAnswers = Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.KeepAnswers);
         ignoresSkipped = Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.Continue, Nondeterminism.CheckpointSubject);
         recorded = [.. step.History.InScope(scope).Where(state => !state.IsWithdrawn)];
         unmatched = [.. recorded];
+        keepsModelAnswers = step.Settings.KeepsModelAnswers;
         foreach (var state in recorded)
         {
-            byPlace.GetOrAdd((state.Request.After, state.Request.Identity)).Enqueue(state);
-            byIdentity.GetOrAdd(state.Request.Identity).Enqueue(state);
+            foreach (var number in state.Request.KeptEquals ?? [])
+            {
+                var kept = step.History.Find(number)!;
+                keptEarlier.Add(kept);
+                Index(kept, state.Request.Identity);
+            }
+
+            Index(state, state.Request.Identity);
+        }
+
+        void Index(RequestState state, Identity identity)
+        {
+            byPlace.GetOrAdd((state.Request.After, identity)).Enqueue(state);
+            byIdentity.GetOrAdd(identity).Enqueue(state);
             if (state.Request.AfterCheckpoint is { } checkpoint)
             {
-                byPlace.GetOrAdd((checkpoint, state.Request.Identity)).Enqueue(state);
+                byPlace.GetOrAdd((checkpoint, identity)).Enqueue(state);
             }
         }
     }
@@ -51,6 +71,9 @@ internal class RequestMatcher
 
     /// <inheritdoc cref="Request.AfterCheckpoint"/>
     public int? CheckpointAt(int place) => skips.GetValueOrDefault(place)?.Checkpoint.Number;
+
+    /// <inheritdoc cref="ChangedRequests.TakeEqualTo"/>
+    public int[]? TakeKeptEquals(Request request) => changed?.TakeEqualTo(request);
 
     public bool IsUnmatched(RequestState state) => unmatched.Contains(state);
 
@@ -71,7 +94,7 @@ internal class RequestMatcher
         }
 
         found ??= AtOtherPosition(request);
-        found ??= keepsAnswers ? Changed(request) : null;
+        found ??= Changed(request);
         if (skip?.Leave(request, found, unmatched) is { } ambiguous)
         {
             Ambiguity ??= (skip.Checkpoint.Name, ambiguous);
@@ -180,24 +203,21 @@ internal class RequestMatcher
         }
 
         return candidates?.FirstOrDefault(state =>
-            unmatched.Contains(state) && !state.IsWithdrawn && (request.Model is null || request.Model == state.Request.Model)
+            unmatched.Contains(state)
+            && !state.IsWithdrawn
+            && (request.Model is null || request.Model == state.Request.Model || keptEarlier.Contains(state))
         );
     }
 
-    /// <summary>Returns the answered read or prompt whose place the request takes, if only one can be meant.</summary>
+    /// <summary>Returns the recorded request whose result a changed read or prompt gets, if a person or the agent's option allows that.</summary>
     private RequestState? Changed(Request request)
     {
-        var checkpoint = CheckpointAt(request.After);
-        var candidates = Unmatched
-            .Where(state => state is { Request.Kind: RequestKind.Read or RequestKind.Model, Completion: not null })
-            .Where(MayBeKept)
-            .Where(state => state.Request.After == request.After || state.Request.After == checkpoint)
-            .Where(state => (state.Request.Kind, state.Request.Name, state.Request.Branch) == (request.Kind, request.Name, request.Branch))
-            .Take(2)
-            .ToList();
-        // Overlapping requests come in their recorded order only if their flows await nothing but the context.
-        return candidates is [var first, var second] && second.Number <= first.CompletedAfter && request.LagMs > 0
-            ? null
-            : candidates.FirstOrDefault();
+        if (unmatched.Count == 0 || !(keepsAnswers || (keepsModelAnswers && request.IsPrompt)))
+        {
+            return null;
+        }
+
+        changed ??= new ChangedRequests(recorded, state => unmatched.Contains(state) && !state.IsWithdrawn && MayBeKept(state));
+        return changed.Take(request, CheckpointAt(request.After), inAnyForm: keepsAnswers);
     }
 }

@@ -24,6 +24,9 @@ internal sealed record SchedulerSettings
     /// <summary>Whether a held step pauses the deadlines of its run.</summary>
     public required bool HoldPausesLimits { get; init; }
 
+    /// <inheritdoc cref="AgentOptions.KeepModelAnswers"/>
+    public bool KeepsModelAnswers { get; init; }
+
     public bool LogEffectValues { get; init; }
 
     /// <summary>Logs a difference with which the step goes on, and marks the run.</summary>

@@ -83,6 +83,7 @@ internal sealed partial class ScopeScheduler
         {
             Number = Step.History.LastNumber + 1,
             AfterCheckpoint = Replay.Matcher.CheckpointAt(flow.After),
+            KeptEquals = Replay.Matcher.TakeKeptEquals(request),
         };
         request = allocate?.Invoke(request) ?? request;
         if (IsUnwinding && !SavesProgress(request))

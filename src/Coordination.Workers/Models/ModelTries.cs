@@ -25,6 +25,13 @@ internal sealed class ModelTries(
     /// <summary>Takes the answer's parts as they arrive, if the caller streams.</summary>
     public AnswerStream? Stream { get; init; }
 
+    /// <inheritdoc cref="Request.Form"/>
+    private string Form =>
+        inner is EmbeddingCall ? Request.EmbeddingForm
+        : options?.Tools is { Count: > 0 } ? "tools"
+        : options?.ResponseFormat is ChatResponseFormatJson json ? $"json:{Text.Bounded(json.SchemaName ?? "", 100)}"
+        : "text";
+
     /// <inheritdoc cref="JournaledChatClient.CallAsync"/>
     public async Task<(ChatResponse Response, bool IsLegacy)> CallAsync(Type? answerType, CancellationToken cancellationToken)
     {
@@ -36,7 +43,11 @@ internal sealed class ModelTries(
         try
         {
             var response = session.ScheduleAsync(
-                new Request(RequestKind.Model, StopScopes.Models, hashes[0]) { Model = CallingAgent.Qualify(usable[0].To.Model) },
+                new Request(RequestKind.Model, StopScopes.Models, hashes[0])
+                {
+                    Model = CallingAgent.Qualify(usable[0].To.Model),
+                    Form = Form,
+                },
                 added => added with { Key = (found = TakeRecorded() ?? TakeOlder() ?? session.ModelKeys.TakeNew(hashes[0])).Value },
                 async call =>
                 {

@@ -51,6 +51,12 @@ public sealed class AgentOptions
     public bool StrictReplay { get; set; }
 
     /// <summary>
+    /// Gives a resumed step its recorded model answers although its prompts or its model have changed, so that editing a prompt holds no step and voids no approval.
+    /// Later model calls use the new prompt. Off by default, because a new prompt may be meant to stop what the old one has decided.
+    /// </summary>
+    public bool KeepModelAnswers { get; set; }
+
+    /// <summary>
     /// How long a step that waits for a child run or a message keeps its slot and its memory before it is suspended. If null, one second, provided that another
     /// slot is free. 0 to 1 day; the attempt's timeout keeps running.
     /// </summary>

@@ -49,6 +49,7 @@ public sealed partial class TestAgentContext
             Logger = Logger,
             Services = Services,
             StrictReplay = StrictReplay,
+            KeepModelAnswers = KeepModelAnswers,
             StrictChecks = StrictChecks,
             TurnStart = start with
             {

@@ -99,6 +99,7 @@ public sealed partial class TestAgentContext : AgentContext
             Records = Records,
             TurnStart = TurnStart,
             StrictReplay = StrictReplay,
+            KeepModelAnswers = KeepModelAnswers,
             StrictChecks = StrictChecks,
         };
         _ = next.Session;
@@ -107,6 +108,9 @@ public sealed partial class TestAgentContext : AgentContext
 
     /// <summary>Replays as a worker does under <see cref="AgentOptions.StrictReplay"/>.</summary>
     public bool StrictReplay { get; init; }
+
+    /// <summary>Replays as a worker does under <see cref="AgentOptions.KeepModelAnswers"/>.</summary>
+    public bool KeepModelAnswers { get; init; }
 
     /// <summary>Refuses what a worker refuses after <c>services.AddStrictChecks()</c>.</summary>
     public bool StrictChecks { get; init; }
@@ -274,6 +278,7 @@ public sealed partial class TestAgentContext : AgentContext
                 Definition = TestDefinition,
                 Offline = course,
                 Policy = ReplayPolicies.For(StrictReplay),
+                KeepModelAnswers = KeepModelAnswers,
                 StrictChecks = StrictChecks,
                 Replay = () =>
                     new ReplaySettings

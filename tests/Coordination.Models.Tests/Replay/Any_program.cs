@@ -64,6 +64,15 @@ public sealed class Any_program(ITestOutputHelper output)
         ShouldReach(25, trials.Count(trial => trial.HasHeldChange), trials.Length, "were changed and held");
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public Task That_keeps_its_models_answers_is_not_disturbed_by_edits_of_its_prompts(bool isStrict) =>
+        CheckAsync(
+            share: 12,
+            leastUnheld: 90,
+            seed => new Trial(seed, Hops.None, isStrict, Change.Prompts),
+            (trial, _) => trial.Holds == 0
+        );
+
     /// <summary>Runs a family of programs, and returns their trials.</summary>
     /// <param name="share">The size of the family, in percent of <see cref="Programs"/>.</param>
     /// <param name="leastUnheld">The percentage that must end without a hold of unchanged code. Only a program that ends is compared with the reference.</param>

@@ -75,6 +75,9 @@ public enum Change
 
     /// <summary>An argument of effects that is not part of their keys.</summary>
     Arguments,
+
+    /// <summary>The instructions of every prompt, before each execution of an agent that keeps its model's answers.</summary>
+    Prompts,
 }
 
 /// <summary>A random program over the verbs of <see cref="Workers.AgentContext"/>. <c>N</c> chooses names from a small set, so that they collide.</summary>

@@ -21,6 +21,7 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
     public TimeSpan Backoff { get; init; } = TimeSpan.FromMinutes(10);
     public string RecordName { get; init; } = "count";
     public Change Change { get; init; }
+    public string? Instructions { get; init; }
 
     /// <summary>Whether some of the child runs are votes, whose names contain <c>=</c>.</summary>
     public bool HasVoters { get; init; }
@@ -80,8 +81,8 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
             Op.Model when node.N == 0 => string.Concat(
                 (await context.EmbeddingModel(provider).GenerateVectorAsync(name)).ToArray().Select(code => (char)code)
             ),
-            Op.Model => (await context.Ask(provider, [new(ChatRole.User, name)])).Text,
-            Op.Stream => (await context.Model(provider).GetStreamingResponseAsync(name).ToChatResponseAsync()).Text,
+            Op.Model => (await context.Ask(provider, [new(ChatRole.User, name)], Options())).Text,
+            Op.Stream => (await context.Model(provider).GetStreamingResponseAsync(name, Options()).ToChatResponseAsync()).Text,
             Op.NewId or Op.Delay => $"{context.NewId()}",
             Op.Now => $"{context.Now():O}",
             Op.Random => $"{context.NextRandom()}",
@@ -193,7 +194,7 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
             (name, i) =>
                 context.Tool(AIFunctionFactory.Create(() => JoinAsync(() => branch(i)), name), new EffectTool(name, EffectClass.Idempotent))
         );
-        return (await loop.GetResponseAsync(path + value, new ChatOptions { Tools = [.. tools] })).Text;
+        return (await loop.GetResponseAsync(path + value, Options([.. tools]))).Text;
     }
 
     private async Task<string> LoopAsync(Node node, string path, string value)
@@ -300,6 +301,8 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
             return $"count {count}";
         }
     }
+
+    private ChatOptions Options(IList<AITool>? tools = null) => new() { Instructions = Instructions, Tools = tools };
 
     private TransientFailure Busy() => new("Busy.") { RetryAfter = Backoff };
 

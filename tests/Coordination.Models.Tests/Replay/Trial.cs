@@ -43,7 +43,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
     {
         // One execution after the first act has the changed code, whose deployment is then rolled back.
         // A checkpoint hides the change from the code after it, and a retry excuses the calls after it.
-        var mayMutate = change != Change.None && !program.Has(node => node.Op is Op.KeptLoop or Op.Backoff);
+        var mayMutate = change is not (Change.None or Change.Prompts) && !program.Has(node => node.Op is Op.KeptLoop or Op.Backoff);
         await using var services = await Ledger.CreateAsync();
         for (var (epoch, holdsInARow) = (1, 0); holdsInARow < 3; epoch++)
         {
@@ -58,6 +58,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
             var agent = new ProgramAgent(execution, world, namesBranches: hops is Hops.Named or Hops.InRaces)
             {
                 Change = isMutated ? change : Change.None,
+                Instructions = change == Change.Prompts ? $"Version {random.Next(3)}." : null,
                 HasVoters = true,
                 Book = value =>
                     execution.Transaction<Ledger>(
@@ -172,6 +173,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
                 TimeoutMs = 0,
             },
             Policy = ReplayPolicies.For(isStrict),
+            KeepModelAnswers = change == Change.Prompts,
             Replay = () =>
                 new ReplaySettings
                 {
