@@ -120,7 +120,7 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
         !request.RequiresConfirmation
         || request.ToolCall switch
         {
-            FunctionCallContent call => await context.Questions.ApproveAsync(call.Name, call.Arguments) is not null,
+            FunctionCallContent call => await context.Questions.GrantAsync(call.CallId, call.Name, call.Arguments),
             McpServerToolCallContent call => await context.Questions.ApproveAsync(
                 $"{call.Name} of MCP server {call.ServerName}",
                 call.Arguments

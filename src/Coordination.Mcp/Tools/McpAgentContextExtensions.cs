@@ -17,7 +17,7 @@ public static class McpAgentContextExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(server);
-        return [.. server.Pin.Included.Select(tool => McpFunction.Of(context, server, tool, decision))];
+        return [.. server.Pin.Included.Select(tool => McpFunction.Of(context, server, tool, approval: null, decision))];
     }
 
     /// <summary>Returns one pinned tool as a journaled function for a model.</summary>
@@ -26,11 +26,30 @@ public static class McpAgentContextExtensions
     /// <param name="tool">The tool's name at the server.</param>
     /// <param name="decision">For a tool with a <c>tier</c>: allows one call, with the arguments that were decided.</param>
     /// <exception cref="PermanentFailure">The tool is not pinned, or is excluded.</exception>
-    public static AIFunction McpTool(this AgentContext context, PinnedServer server, string tool, DecisionToken? decision = null)
+    public static AIFunction McpTool(this AgentContext context, PinnedServer server, string tool, DecisionToken? decision = null) =>
+        context.McpTool(server, tool, approval: null, decision);
+
+#pragma warning disable RS0026 // The fourth parameter is required, and decides between the overloads.
+    /// <summary>Returns one pinned tool as a journaled function for a model, some of whose calls a person must approve.</summary>
+    /// <param name="context">The step's context.</param>
+    /// <param name="server">The server.</param>
+    /// <param name="tool">The tool's name at the server.</param>
+    /// <param name="approval">Which calls need approval, and whose; null for none. A call that omits an argument of the predicate always needs it.</param>
+    /// <param name="decision">For a tool with a <c>tier</c>: allows one call, with the arguments that were decided.</param>
+    /// <exception cref="PermanentFailure">The tool is not pinned, or is excluded.</exception>
+    /// <exception cref="ArgumentException">The approval is invalid, or names an argument that the tool lacks.</exception>
+    public static AIFunction McpTool(
+        this AgentContext context,
+        PinnedServer server,
+        string tool,
+        ToolApproval? approval,
+        DecisionToken? decision = null
+    )
     {
         ArgumentNullException.ThrowIfNull(context);
-        return McpFunction.Of(context, server, Find(server, tool), decision);
+        return McpFunction.Of(context, server, Find(server, tool), approval, decision);
     }
+#pragma warning restore RS0026
 
     /// <summary>Calls a pinned tool without a model, or replays its recorded result.</summary>
     /// <param name="context">The step's context.</param>

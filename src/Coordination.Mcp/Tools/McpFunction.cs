@@ -7,19 +7,16 @@ namespace Coordination.Mcp;
 /// <summary>A pinned tool as a function of a model. The journal below it records the protocol's result, and this class converts that for the model.</summary>
 internal sealed class McpFunction(EffectFunction journaled, ToolPin tool, bool isLegacy) : DelegatingAIFunction(journaled)
 {
-    public static McpFunction Of(AgentContext context, PinnedServer server, ToolPin tool, DecisionToken? decision)
+    public static McpFunction Of(AgentContext context, PinnedServer server, ToolPin tool, ToolApproval? approval, DecisionToken? decision)
     {
         var effect = server.EffectOf(tool) with { FailsFast = tool.Class == EffectClass.Pure };
         var isLegacy = !context.Session.Policy.HasHistory;
-        var journaled = new EffectFunction(
-            new Call(server, tool, context.Tenant),
-            effect,
-            tool.Tier is null ? null : decision,
-            context.Session
-        )
+        var call = new Call(server, tool, context.Tenant);
+        var journaled = new EffectFunction(call, effect, tool.Tier is null ? null : decision, context.Session)
         {
             UndeclaredRepetition = tool.Scope.Count == 0 ? 0 : null,
             TargetCheck = token => server.CheckAsync(tool, context.Tenant, token),
+            Approval = new ApprovalGate(call, approval, context.Session, context.Questions),
             Rules = McpResult.RulesOf(tool),
             WhenDuplicate = first =>
                 first is JsonElement recorded ? new McpResult(recorded).ForModel(isLegacy, EffectFunction.NotRepeated) : first,

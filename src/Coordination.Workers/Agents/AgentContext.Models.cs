@@ -38,7 +38,7 @@ public abstract partial class AgentContext
 
     /// <summary>
     /// Returns a journaled model that executes the tool calls of <see cref="ChatOptions.Tools"/> until it has a final response. Every turn and every
-    /// call is recorded. A function that did not come from <see cref="Tool"/> or <see cref="ReadTool(AIFunction)"/> counts as irreversible, and an
+    /// call is recorded. A function that did not come from <c>Tool</c> or <see cref="ReadTool(AIFunction)"/> counts as irreversible, and an
     /// <see cref="ApprovalRequiredAIFunction"/> asks a person first. A failure that the model cannot remedy ends the conversation.
     /// </summary>
     /// <param name="client">The provider's client, which the loop does not dispose; or a pipeline over <see cref="Model"/>, which keeps its own price.</param>
@@ -88,7 +88,20 @@ public abstract partial class AgentContext
     /// <param name="function">The function that the tool calls.</param>
     /// <param name="tool">The declaration of the function's side effect.</param>
     /// <param name="decision">For a tool with a <see cref="EffectTool.Tier"/>: allows one call, with the arguments that were decided.</param>
-    public AIFunction Tool(AIFunction function, EffectTool tool, DecisionToken? decision = null)
+    public AIFunction Tool(AIFunction function, EffectTool tool, DecisionToken? decision = null) =>
+        Tool(function, tool, approval: null, decision);
+
+#pragma warning disable RS0026 // The third parameter is required, and decides between the overloads.
+    /// <summary>
+    /// Wraps a function as a tool whose calls are effects of this step, and some of whose calls a person must approve. The question precedes the effect, and
+    /// the model is told of a rejection.
+    /// </summary>
+    /// <exception cref="ArgumentException">The tool needs a probe, or the approval is invalid or does not fit the function.</exception>
+    /// <param name="function">The function that the tool calls.</param>
+    /// <param name="tool">The declaration of the function's side effect.</param>
+    /// <param name="approval">Which calls need approval, and whose; null for none.</param>
+    /// <param name="decision">For a tool with a <see cref="EffectTool.Tier"/>: allows one call, with the arguments that were decided.</param>
+    public AIFunction Tool(AIFunction function, EffectTool tool, ToolApproval? approval, DecisionToken? decision = null)
     {
         ArgumentNullException.ThrowIfNull(tool);
         return tool.Class == EffectClass.Probed || tool.VerifiedWithin is not null
@@ -96,8 +109,9 @@ public abstract partial class AgentContext
                 $"Effect tool '{tool.Name}' needs a probe: wrap the call in context.Effect inside the function.",
                 nameof(tool)
             )
-            : new EffectFunction(function, tool, decision, Session);
+            : new EffectFunction(function, tool, decision, Session) { Approval = new ApprovalGate(function, approval, Session, Questions) };
     }
+#pragma warning restore RS0026
 
     /// <summary>Calls a model once; later attempts replay the recorded response.</summary>
     /// <exception cref="EffectFailure">The call failed, and no further retry is allowed.</exception>

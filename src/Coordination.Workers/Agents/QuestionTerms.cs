@@ -10,7 +10,7 @@ internal sealed record QuestionTerms(TimeSpan? OpenFor = null)
     private static readonly TimeSpan LatestDefault = TimeSpan.FromDays(30);
 
     public JsonElement? Subject { get; private init; }
-    public string? Assignee { get; private init; }
+    public string? Assignee { get; init; }
     public JsonElement? DefaultAnswer { get; private init; }
 
     /// <summary>Ignores members that have their declared default, so that a new optional member does not ask people again.</summary>
@@ -29,6 +29,9 @@ internal sealed record QuestionTerms(TimeSpan? OpenFor = null)
                     ? StoredValue.Write(fallback.Answer, "The question's default answer", warnOrRefuse)
                     : null,
             };
+
+    /// <summary>Adds a tool call as the subject. The question's text identifies the call, so the subject needs no hash.</summary>
+    public QuestionTerms ForCall(string tool, JsonElement arguments) => this with { Subject = WholeJson.Of(new { tool, arguments }) };
 
     /// <summary>Returns everything that an answer covers.</summary>
     public string Identify(string text) => SubjectHash is null ? text : $"{text}\0{SubjectHash}";

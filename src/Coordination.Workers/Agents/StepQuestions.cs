@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Text;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
@@ -14,10 +12,6 @@ internal sealed partial class StepQuestions(
     EffectSession? session
 )
 {
-    private const string ApprovalPrefix = "approval:";
-
-    private readonly ConcurrentDictionary<string, int> approvals = new(StringComparer.Ordinal);
-
     public T Ask<T>(string questionId, string question, QuestionTerms terms)
     {
         if (Unanswered(ids.Of(questionId, question), question, terms, out T? value) is not { } open)
@@ -76,28 +70,4 @@ internal sealed partial class StepQuestions(
             RefusesAnswer = note.Length > 0,
         };
     }
-
-    /// <summary>
-    /// Asks whether a model may make one call. The question's id covers the arguments and the enclosing effect, so an approval never carries over to
-    /// another call, and a second equal call is a second question.
-    /// </summary>
-    /// <returns>The call's number among equal ones, from 1; null if the person has rejected it.</returns>
-    public async Task<int?> ApproveAsync(string tool, IDictionary<string, object?>? arguments)
-    {
-        var json = JsonSerializer.SerializeToElement(arguments?.ToDictionary() ?? [], ChatJson.Options);
-        var calls = Array.ConvertAll(CanonicalForms.Of(json), form => $"{tool} with {Encoding.UTF8.GetString(form)}");
-        var call = answers.ContainsKey(ApprovalId(calls[^1])) ? calls[^1] : calls[0];
-        var id = ApprovalId(call);
-        if (session is { Policy.HasHistory: true })
-        {
-            return await AskAsync<bool>(id, $"May the agent call {call}", new QuestionTerms(), tool, CancellationToken.None) ? 1 : null;
-        }
-
-        var number = approvals.AddOrUpdate(id, 1, (_, before) => before + 1);
-        return Ask<bool>(id, $"May the agent call {call}{Again(number)}", new QuestionTerms()) ? number : null;
-    }
-
-    private static string Again(int number) => number == 1 ? "?" : $" again (call {number})?";
-
-    private static string ApprovalId(string call) => ApprovalPrefix + Digest.Of(call + EffectScope.Current?.Key);
 }

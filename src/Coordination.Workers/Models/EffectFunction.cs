@@ -15,6 +15,8 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     public const string NotRepeated =
         "This call was not made again, because an equal one was made earlier in this step. This is the earlier result:";
 
+    public const string Rejected = "A person rejected this call. It was not made.";
+
     /// <summary>The tool call that a person has just approved.</summary>
     public static AsyncLocal<FunctionInvocationContext?> ApprovedCall { get; } = new();
 
@@ -28,6 +30,8 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     public Func<CancellationToken, Task<string?>>? TargetCheck { get; init; }
 
     public RepeatRules? Rules { get; init; }
+
+    public IApprovalGate? Approval { get; init; }
 
     /// <summary>Converts the first result of a write when the model repeats the call in a later turn, and the call is therefore not made.</summary>
     public Func<object?, object?>? WhenDuplicate { get; init; }
@@ -51,6 +55,24 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
                 return new ToolFailure(ReasonCode.ContractInvalid, problem);
             }
 
+            var isApproved = call is not null && ApprovedCall.Value == call;
+            // The approval of an enclosing tool does not cover this one.
+            var isCovered = isApproved && KernelFunctions.Find<EffectFunction>(call!.Function) == this;
+            if (
+                Approval is not null
+                && !isCovered
+                && await Approval.IsNeededAsync(intent, arguments)
+                && !HasUsedScope(arguments, isDirect: call is null)
+            )
+            {
+                if (!await Approval.AskAsync(arguments))
+                {
+                    return Rejected;
+                }
+
+                isApproved = true;
+            }
+
             intent = intent with { TargetCheck = TargetCheck };
             return await (
                 session.Policy.CallWithoutHistoryAsync(
@@ -59,7 +81,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
                     () => PerformAsync(intent, arguments),
                     IsRepeatable,
                     WhenDuplicate
-                ) ?? ScheduleAsync(session.Scheduler, intent with { Rules = Rules }, arguments, call)
+                ) ?? ScheduleAsync(session.Scheduler, intent with { Rules = Rules }, arguments, call, isApproved)
             );
         }
         catch (ArgumentException wrong)
@@ -79,11 +101,13 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     }
 
     /// <summary>Whether the step's history has a finished call with this scope, which no approval can repeat. The answer is recorded.</summary>
-    public bool HasUsedScope(AIFunctionArguments arguments)
+    /// <param name="arguments">The call's arguments.</param>
+    /// <param name="isDirect">Whether no model makes the call. Equal calls are then one call, whatever the tool.</param>
+    public bool HasUsedScope(AIFunctionArguments arguments, bool isDirect = false)
     {
         if (
             session is not { Policy.HasHistory: true, Scheduler: var scheduler }
-            || tool is { Scope.Count: 0 } or { Class: EffectClass.Pure or EffectClass.Idempotent }
+            || (!isDirect && tool is { Scope.Count: 0 } or { Class: EffectClass.Pure or EffectClass.Idempotent })
         )
         {
             return false;
@@ -107,10 +131,11 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         StepScheduler scheduler,
         EffectIntent first,
         AIFunctionArguments arguments,
-        FunctionInvocationContext? call
+        FunctionInvocationContext? call,
+        bool isApproved
     )
     {
-        var isApprovedAgain = tool.Scope.Count == 0 && call is not null && ApprovedCall.Value == call;
+        var isApprovedAgain = tool.Scope.Count == 0 && isApproved;
         return session.ScheduleAsync(
             first.Request,
             added => session.RepeatedCalls.Allocate(added, first, call, isApprovedAgain, isUndeclared: UndeclaredRepetition is not null),

@@ -51,13 +51,13 @@ internal static class ToolArguments
         return string.Join(" ", missing.Concat(wrong)) is { Length: > 0 } problem ? Text.Bounded(problem, 500) : null;
     }
 
-    private static bool IsOffered(AIFunction function, string name) =>
+    public static bool IsOffered(AIFunction function, string name) =>
         function.JsonSchema.ValueKind == JsonValueKind.Object
         && function.JsonSchema.TryGetProperty("properties", out var offered)
         && offered.ValueKind == JsonValueKind.Object
         && offered.TryGetProperty(name, out _);
 
-    private static System.Reflection.ParameterInfo? ParameterOf(AIFunction function, string name) =>
+    public static System.Reflection.ParameterInfo? ParameterOf(AIFunction function, string name) =>
         function.UnderlyingMethod?.GetParameters().FirstOrDefault(parameter => parameter.Name == name);
 
     private static object? Bound(AIFunction function, string name, object? value)

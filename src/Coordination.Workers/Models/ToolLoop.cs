@@ -8,8 +8,6 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class ToolLoop : FunctionInvokingChatClient
 {
-    private const string Rejected = "A person rejected this call. It was not made.";
-
     private readonly EffectSession session;
     private readonly Func<string, IDictionary<string, object?>, Task<int?>> approve;
 
@@ -52,7 +50,7 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
             {
                 if (await approve(context.Function.Name, context.Arguments) is not { } number)
                 {
-                    return Rejected;
+                    return EffectFunction.Rejected;
                 }
 
                 // A person who approves an equal call a second time wants it made a second time.
