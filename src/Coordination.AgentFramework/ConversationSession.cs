@@ -25,6 +25,7 @@ internal sealed class ConversationSession(AIAgent agent, ConversationContext con
     public ChatMessage[] Begin(AgentSession session, ChatMessage prompt)
     {
         conversation.Prompt = prompt.Text;
+        conversation.IncludeInterrupted<AIAgentRequest>(request => request.Prompt);
         if (AgentTurn.IsWorkflow(session))
         {
             return [.. conversation.History.Append(prompt).Select(message => message.Clone())];

@@ -129,7 +129,7 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
         return await ReadAsync($"id = {id}", cancellationToken) is [var budget] ? budget : null;
     }
 
-    /// <summary>Lists up to 1,000 budgets: those that hold steps, then the periodic ones, then those of runs that were used within a day.</summary>
+    /// <summary>Lists up to 1,000 budgets: those that hold steps, then the periodic ones, then those of runs and conversations that were used within a day.</summary>
     public Task<IReadOnlyList<BudgetInfo>> ListAsync(CancellationToken cancellationToken = default) =>
         CallerContext.Leave(() =>
             ReadAsync(

@@ -39,7 +39,7 @@ public sealed record BudgetScope
 /// <summary>A budget, with its use in the current period.</summary>
 public sealed record BudgetInfo
 {
-    /// <summary><c>run:ID</c>, <c>loop:ID</c>, <c>agent:TYPE/PERIOD</c> or <c>team:NAME/PERIOD</c>.</summary>
+    /// <summary><c>run:ID</c>, <c>conversation:ID</c>, <c>loop:ID</c>, <c>agent:TYPE/PERIOD</c> or <c>team:NAME/PERIOD</c>.</summary>
     public required string Id { get; init; }
     public required BudgetMode Mode { get; init; }
     public bool Strict { get; init; }
@@ -57,7 +57,7 @@ public sealed record BudgetInfo
     public decimal ReservedUsd { get; init; }
     public long ReservedTokens { get; init; }
 
-    /// <summary>When the budget starts again; null for that of a run or a loop.</summary>
+    /// <summary>When the budget starts again; null for that of a run, a conversation or a loop.</summary>
     public DateTimeOffset? PeriodEndsAt { get; init; }
 
     /// <summary>The steps that it holds.</summary>

@@ -45,13 +45,20 @@ internal static class BudgetRules
     /// <summary>Stands among a run's budget ids if a compensation has caused the run, whose calls are then never refused.</summary>
     public const string Compensation = "compensation";
 
+    public const string ConversationPrefix = "conversation:";
+
+    public static string OfConversation(Guid conversationId) => $"{ConversationPrefix}{conversationId}";
+
     public static string OfRun(Guid runId) => $"run:{runId}";
 
     public static string OfLoop(Guid chainId) => $"loop:{chainId}";
 
     /// <summary>The run that a budget belongs to, or the first run of its loop.</summary>
     public static Guid? RunOf(string id) =>
-        Guid.TryParse(id.AsSpan(id.IndexOf(':', StringComparison.Ordinal) + 1), out var run) ? run : null;
+        !id.StartsWith(ConversationPrefix, StringComparison.Ordinal)
+        && Guid.TryParse(id.AsSpan(id.IndexOf(':', StringComparison.Ordinal) + 1), out var run)
+            ? run
+            : null;
 
     public static string[] Split(string? ids) => ids?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
 

@@ -25,8 +25,12 @@ internal sealed record TurnAct(string Name, JsonElement? Arguments, string Outco
 /// </summary>
 internal static class ActMessages
 {
+    /// <summary>Stands for the message of an interrupted turn whose agent had not added it, and may have meant to redact it.</summary>
+    public const string Withheld = "[A message whose text is not available.]";
+
     public const int MaxActs = 200;
     public const int MaxValueLength = 2_000;
+    private const int MaxWithheldLength = 32_000;
     private const int MaxLengthInNote = 300;
 
     /// <summary>Returns a part of the history as JSON.</summary>
@@ -34,11 +38,18 @@ internal static class ActMessages
     /// <param name="message">The user's message.</param>
     /// <param name="acts">More than <see cref="MaxActs"/> only show that there are more; the first ones are then left out.</param>
     /// <param name="ending">Completes "This turn", for example with "failed before its reply".</param>
-    public static string Write(Guid runId, string message, IReadOnlyList<TurnAct> acts, string ending)
+    /// <param name="withheld">An input that stays with the message, where no model sees it.</param>
+    public static string Write(Guid runId, string message, IReadOnlyList<TurnAct> acts, string ending, JsonElement? withheld = null)
     {
         var messages = new JsonArray(Message("user", TextContent(Bounded(message))));
         // Agent Framework's compaction takes messages with equal texts for the same one, unless both have ids.
         messages[0]!["messageId"] = $"{runId:N}";
+        // An input is kept whole or not at all, because a redaction might miss a secret that is cut in two.
+        if (withheld?.GetRawText() is { Length: <= MaxWithheldLength } input)
+        {
+            messages[0]!["additionalProperties"]![ConversationRules.InterruptedInput] = input;
+        }
+
         var listed = acts.TakeLast(MaxActs).ToList();
         foreach (var (index, act) in listed.Index())
         {
@@ -65,8 +76,8 @@ internal static class ActMessages
         }
 
         var more = acts.Count > MaxActs ? "; and more calls" : "";
-        var note = $"[This turn {ending}. These calls were not reversed: {string.Join("; ", listed.Select(Line))}{more}.]";
-        messages.Add(Message("assistant", TextContent(note)));
+        var calls = acts.Count == 0 ? "" : $" These calls were not reversed: {string.Join("; ", listed.Select(Line))}{more}.";
+        messages.Add(Message("assistant", TextContent($"[This turn {ending}.{calls}]")));
         return JsonExcerpt.Write(messages);
     }
 
@@ -81,6 +92,11 @@ internal static class ActMessages
             { ValueKind: not JsonValueKind.Undefined } other => other.GetRawText(),
             _ => "",
         };
+
+    public static string Bounded(string message) =>
+        string.IsNullOrWhiteSpace(message) ? "[A message without text.]"
+        : message.Length > ConversationRules.MaxUnfinishedText ? Text.Bounded(message, ConversationRules.MaxUnfinishedText)
+        : message;
 
     private static string Line(TurnAct act)
     {
@@ -112,11 +128,6 @@ internal static class ActMessages
         );
         return plain is [var first, ..] && char.IsAsciiLetter(first) ? plain : $"act_{plain}";
     }
-
-    private static string Bounded(string message) =>
-        string.IsNullOrWhiteSpace(message) ? "[A message without text.]"
-        : message.Length > ConversationRules.MaxUnfinishedText ? Text.Bounded(message, ConversationRules.MaxUnfinishedText)
-        : message;
 
     private static JsonObject TextContent(string text) => new() { ["$type"] = "text", ["text"] = text };
 

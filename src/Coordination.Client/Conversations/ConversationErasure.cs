@@ -8,6 +8,19 @@ internal static class ConversationErasure
     /// <summary>The kind of a row of <c>erasure</c> whose id is the digest of a message id. No conversation takes that message id again.</summary>
     public const string MessageKind = "message";
 
+    /// <summary>Selects the first turn of each conversation under a key, whatever its team, and also of deleted ones whose runs have left anything.</summary>
+    public static Sql FirstTurns(string agentType, string key, string? tenant) =>
+        $"""
+            SELECT DISTINCT run_id FROM (
+              SELECT t.run_id, c.tenant FROM coordination.conversation c
+              JOIN coordination.conversation_turn t ON t.conversation_id = c.id AND t.number = 1
+              WHERE c.agent_type = {agentType} AND c.key = {key}
+              UNION ALL SELECT d.first_run_id, l.tenant FROM coordination.conversation_tombstone d
+              JOIN coordination.run_label l ON l.run_id = d.run_id AND l.label LIKE 'conversation=%'
+              WHERE d.key_digest = {TurnIdentity.KeyOf(agentType, key)}) AS found
+            {Sql.If(tenant is not null, $"WHERE tenant = {tenant}")} ORDER BY run_id
+            """;
+
     public static Sql Lock(IReadOnlyList<Guid> runs) =>
         $"SELECT 1 FROM coordination.conversation WHERE id IN ({ConversationsOf(runs)}) {Sql.ForUpdate}";
 

@@ -17,6 +17,9 @@ public enum ConversationRefusal
 
     /// <summary>A message with this id was erased.</summary>
     Erased,
+
+    /// <summary>A turn has not ended, and the sender chose <see cref="WhenBusy.Refuse"/>. The message can be sent again with the same id.</summary>
+    Busy,
 }
 
 /// <summary>A conversation refused a message, and nothing was stored.</summary>
@@ -28,4 +31,10 @@ public sealed class ConversationException : InvalidOperationException
 
     /// <summary>Why the message was refused.</summary>
     public ConversationRefusal Cause { get; }
+
+    /// <summary>The number of the oldest turn that has not ended, if the cause is <see cref="ConversationRefusal.Busy"/>.</summary>
+    public int? OpenTurn { get; init; }
+
+    /// <summary>The run of <see cref="OpenTurn"/>.</summary>
+    public Guid? OpenRunId { get; init; }
 }

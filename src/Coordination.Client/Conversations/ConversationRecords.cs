@@ -19,9 +19,11 @@ internal sealed record NewTurn(
 {
     /// <summary>The submission of the turn's run as JSON, which a host sends again if the first one is lost.</summary>
     public string? Submission { get; init; }
+    public WhenBusy WhenBusy { get; init; }
+    public ConversationBudget? Budget { get; init; }
 }
 
-/// <summary>What became of a message. The outcomes are those of the database function <c>conversation_append</c>.</summary>
+/// <summary>What became of a message. The outcomes are those of the database function <c>conversation_submit_with</c>.</summary>
 internal sealed record SentTurn(string Outcome, Guid? ConversationId, Guid? RunId, IReadOnlyList<string> Labels)
 {
     public const string Stored = "stored";
@@ -35,6 +37,14 @@ internal sealed record SentTurn(string Outcome, Guid? ConversationId, Guid? RunI
     public const string Backlog = "backlog";
     public const string TooManyLabels = "too-many-labels";
     public const string OtherTenant = "other-tenant";
+
+    /// <summary>The message is refused because of <see cref="OpenTurn"/>, whose run <see cref="RunId"/> is.</summary>
+    public const string Busy = "busy";
+
+    public int? OpenTurn { get; init; }
+
+    /// <summary>The runs of the turns that the message has marked as interrupted. The same commit must send their cancellations.</summary>
+    public IReadOnlyList<Guid> ToCancel { get; init; } = [];
 }
 
 /// <summary>What a turn begins with. The parts of the history are JSON arrays, oldest first.</summary>

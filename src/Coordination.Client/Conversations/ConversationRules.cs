@@ -14,6 +14,12 @@ internal static class ConversationRules
     /// <summary>The additional property that marks the <see cref="ActMessages"/> in a history.</summary>
     public const string UnfinishedMark = "coordination:unfinishedTurn";
 
+    /// <summary>The additional property that holds the input of an interrupted turn as JSON, until an agent gives the message its text.</summary>
+    public const string InterruptedInput = "coordination:interruptedInput";
+
+    /// <summary>The note of an interrupted turn's cancellation.</summary>
+    public const string InterruptionNote = "A later message has interrupted the turn.";
+
     /// <summary>The history keeps this many characters of the user's message among them.</summary>
     public const int MaxUnfinishedText = 16_000;
 
@@ -80,6 +86,7 @@ internal static class ConversationRules
                 ConversationRefusal.IdConflict,
                 $"The message id belongs to run {sent.RunId}, which has another input. Use a new id for a new message."
             ),
+            SentTurn.Busy => Busy(sent.OpenTurn!.Value, sent.RunId!.Value),
             SentTurn.Backlog => new ConversationException(
                 ConversationRefusal.Backlog,
                 $"The conversation has {MaxOpenTurns} turns that have not ended, which is the limit. Send the message again when one has ended."
@@ -92,6 +99,13 @@ internal static class ConversationRules
                 $"This team does not belong to tenant '{turn.To.Tenant}'. Pass its tenant to Conversation."
             ),
             _ => new InvalidOperationException($"The conversation refused the message: {sent.Outcome}."),
+        };
+
+    public static ConversationException Busy(int turn, Guid runId) =>
+        new(ConversationRefusal.Busy, $"Turn {turn} (run {runId}) has not ended. Send the message again when it has, or interrupt it.")
+        {
+            OpenTurn = turn,
+            OpenRunId = runId,
         };
 
     /// <summary>Returns the labels of a turn's run.</summary>

@@ -32,12 +32,26 @@ internal abstract class ConversationStore
     /// </summary>
     public abstract Task<IReadOnlyList<Guid>?> DeleteAsync(IUnitOfWork work, ConversationKey key, CancellationToken cancellationToken);
 
-    /// <summary>Deletes conversations for a host or an operator. Each turn leaves a tombstone, by which its message is recognized if it is sent again.</summary>
+    /// <summary>Deletes conversations with their budgets, for a host or an operator. Each turn leaves a tombstone, by which its message is recognized if it is sent again.</summary>
     public async Task RemoveAsync(IUnitOfWork work, IReadOnlyList<Guid> ids, CancellationToken cancellationToken)
     {
         await LeaveTombstonesAsync(work, ids, cancellationToken);
         work.Execute($"DELETE FROM coordination.conversation WHERE id {ids:in}");
         work.Execute($"DELETE FROM coordination.conversation_turn WHERE conversation_id {ids:in}");
+    }
+
+    /// <summary>
+    /// Remembers a turn that a restore has lost, so that its message only queues when it is sent again. The mark is a tombstone of no run, whose
+    /// <c>message</c> is the turn's run id.
+    /// </summary>
+    public static Sql MarkLost(Guid runId)
+    {
+        var none = Guid.NewGuid();
+        return $"""
+            INSERT INTO coordination.conversation_tombstone (run_id, first_run_id, message, input_hash, ended_at)
+            SELECT {none}, {none}, {runId}, '', {Sql.Now}
+            WHERE NOT EXISTS (SELECT 1 FROM coordination.conversation_tombstone WHERE message = {runId})
+            """;
     }
 
     /// <summary>Returns the history and the state for an attempt; null unless its run is the current turn of a conversation.</summary>

@@ -7,12 +7,19 @@ internal sealed class PostgresConversationStore : ConversationStore
 {
     public override async Task<SentTurn> SendAsync(IUnitOfWork work, NewTurn turn, CancellationToken cancellationToken)
     {
+        Sql message = $"{Arguments(turn.To)}, {turn.MessageId}, {turn.Input}, {turn.InputHashes}, {turn.Labels}, {turn.Submission}";
+        var (whenBusy, budget) = (EnumNames.Of(turn.WhenBusy), turn.Budget);
+        Sql options = $"{whenBusy}, {budget?.Usd}, {budget?.Tokens}, {budget?.Mode}, {budget?.IsStrict}";
+        Sql plain = $"SELECT *, CAST(NULL AS integer) AS open_turn, NULL AS to_cancel FROM coordination.conversation_submit({message})";
+        // The function with options needs a subtransaction, which most messages can do without.
+        Sql withOptions = $"SELECT * FROM coordination.conversation_submit_with({message}, {options})";
         var results = await work.QueryAsync(
-            $"""
-            SELECT * FROM coordination.conversation_submit(
-              {Arguments(turn.To)}, {turn.MessageId}, {turn.Input}, {turn.InputHashes}, {turn.Labels}, {turn.Submission})
-            """,
-            row => new SentTurn(row.Text("outcome"), row.IdOrNull("of_conversation"), row.IdOrNull("of_run"), row.Texts("all_labels")),
+            turn is { WhenBusy: WhenBusy.Queue, Budget: null } ? plain : withOptions,
+            row => new SentTurn(row.Text("outcome"), row.IdOrNull("of_conversation"), row.IdOrNull("of_run"), row.Texts("all_labels"))
+            {
+                OpenTurn = row.IntOrNull("open_turn"),
+                ToCancel = [.. row.Texts("to_cancel").Select(Guid.Parse)],
+            },
             cancellationToken
         );
         return results[0];

@@ -39,6 +39,18 @@ internal sealed class SqliteConversationStore : ConversationStore
             return new SentTurn(outcome, id, null, labels);
         }
 
+        var open = turn.WhenBusy == WhenBusy.Queue ? [] : await InTheWayAsync(work, id, runId, cancellationToken);
+        if (turn.WhenBusy == WhenBusy.Refuse && open is [var oldest, ..])
+        {
+            return new SentTurn(SentTurn.Busy, id, oldest.RunId, labels) { OpenTurn = oldest.Number };
+        }
+
+        List<Guid> toCancel = [.. open.Where(other => !other.IsInterrupted).Select(other => other.RunId)];
+        if (toCancel.Count > 0)
+        {
+            work.Execute($"UPDATE conversation_turn SET interrupted = TRUE WHERE run_id {toCancel:in}");
+        }
+
         var (tenant, agentType, key) = turn.To;
         work.Execute(
             $"""
@@ -53,7 +65,12 @@ internal sealed class SqliteConversationStore : ConversationStore
             VALUES ({id}, {last + 1}, {runId}, {turn.MessageId}, {turn.Input}, {turn.Submission}, {Sql.Now})
             """
         );
-        return new SentTurn(outcome, id, runId, labels);
+        if (turn.Budget is { } budget)
+        {
+            SetBudget(work, id, budget);
+        }
+
+        return new SentTurn(outcome, id, runId, labels) { ToCancel = toCancel };
     }
 
     public override async Task<IReadOnlyList<Guid>?> DeleteAsync(IUnitOfWork work, ConversationKey key, CancellationToken cancellationToken)
@@ -96,6 +113,7 @@ internal sealed class SqliteConversationStore : ConversationStore
                         team: "",
                         row.Text("message_id")
                     ),
+                    TurnIdentity.KeyOf(row.Text("agent_type"), row.Text("key")),
                     InputIdentity.HashOf(row.Text("input")),
                     row.TimeOrNull("ended_at"),
                     row.Id("first_run_id"),
@@ -103,12 +121,13 @@ internal sealed class SqliteConversationStore : ConversationStore
                 ),
             cancellationToken
         );
-        foreach (var (runId, message, inputHash, endedAt, firstRunId, tenantIfUnaccepted) in turns)
+        work.Execute($"DELETE FROM budget WHERE id {ids.Select(BudgetRules.OfConversation):in}");
+        foreach (var (runId, message, key, inputHash, endedAt, firstRunId, tenantIfUnaccepted) in turns)
         {
             work.Execute(
                 $"""
-                INSERT INTO conversation_tombstone (run_id, first_run_id, message, input_hash, ended_at)
-                VALUES ({runId}, {firstRunId}, {message}, {inputHash}, COALESCE({endedAt}, {Sql.Now})) ON CONFLICT DO NOTHING
+                INSERT INTO conversation_tombstone (run_id, first_run_id, message, input_hash, ended_at, key_digest)
+                VALUES ({runId}, {firstRunId}, {message}, {inputHash}, COALESCE({endedAt}, {Sql.Now}), {key}) ON CONFLICT DO NOTHING
                 """
             );
             if (tenantIfUnaccepted is not null)
@@ -140,6 +159,39 @@ internal sealed class SqliteConversationStore : ConversationStore
             """;
 
     protected override Sql Load(StepCommand command) => Before(command.RunId, $"t.number = c.settled_turn + 1");
+
+    /// <summary>Returns the open turns, the oldest first. A message that a restore has lost finds none, because they may be later ones.</summary>
+    private static ValueTask<IReadOnlyList<(int Number, Guid RunId, bool IsInterrupted)>> InTheWayAsync(
+        IUnitOfWork work,
+        Guid id,
+        Guid runId,
+        CancellationToken cancellationToken
+    ) =>
+        work.QueryAsync(
+            $"""
+            SELECT number, run_id, interrupted FROM conversation_turn
+            WHERE conversation_id = {id} AND status = 'open' AND NOT EXISTS (SELECT 1 FROM conversation_tombstone WHERE message = {runId})
+            ORDER BY number
+            """,
+            row => (row.Int("number"), row.Id("run_id"), row.Bool("interrupted")),
+            cancellationToken
+        );
+
+    private static void SetBudget(IUnitOfWork work, Guid id, ConversationBudget budget)
+    {
+        work.Execute(
+            $"""
+            INSERT INTO budget (id, mode, is_strict, limit_usd, limit_tokens,
+              spent_usd, spent_tokens, reserved_usd, reserved_tokens, unknown_calls, revision, changed_at, changed_by)
+            SELECT {BudgetRules.OfConversation(id)}, {budget.Mode}, {budget.IsStrict}, {budget.Usd}, {budget.Tokens},
+              0, 0, 0, 0, 0, {Sql.Now}, {Sql.Now}, 'a message'
+            FROM conversation c WHERE c.id = {id} AND c.budget IS NOT {budget.Terms}
+            ON CONFLICT (id) DO UPDATE SET mode = excluded.mode, is_strict = excluded.is_strict, limit_usd = excluded.limit_usd,
+              limit_tokens = excluded.limit_tokens, revision = revision + 1, changed_at = excluded.changed_at, changed_by = excluded.changed_by
+            """
+        );
+        work.Execute($"UPDATE conversation SET budget = {budget.Terms} WHERE id = {id}");
+    }
 
     /// <summary>Returns the outcome if the conversation has a turn with the message's id.</summary>
     private static SentTurn? Repeated(Row row, NewTurn turn, Guid runId)

@@ -15,5 +15,8 @@ internal static class TurnIdentity
 
     public static Guid RunOf(Guid message, string inputHash) => Digest("turn", $"{message}", inputHash);
 
+    /// <summary>Returns the digest by which an erasure finds the tombstones of a deleted conversation.</summary>
+    public static Guid KeyOf(string agentType, string key) => Digest("key", agentType, key);
+
     private static Guid Digest(params string[] parts) => Guid.Parse(InputIdentity.HashOf(string.Join('\n', parts)).AsSpan(0, 32));
 }

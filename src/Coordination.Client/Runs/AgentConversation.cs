@@ -44,12 +44,15 @@ public sealed partial class AgentConversation<TInput, TOutput>
     /// Identifies the message within the conversation: 1 to 200 characters. Repeating the message returns the same turn and starts nothing, even
     /// after the conversation was deleted.
     /// </param>
-    /// <param name="options">The requester, priority, fairness key and labels. Later turns keep the labels, and a conversation can have 7.</param>
+    /// <param name="options">
+    /// The choice for a busy conversation, its budget, and the requester, priority, fairness key and labels. Later turns keep the labels, and a conversation can have 7.
+    /// </param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     /// <returns>The turn's run. After retention has deleted the run, <see cref="GetTurnsAsync"/> still has its reply.</returns>
     /// <exception cref="ArgumentException">The input is too large, the id is invalid, or an option does not apply to a turn.</exception>
     /// <exception cref="ConversationException">
-    /// The conversation has too many open turns or labels, or has this id with another input; the id was erased; or the message was deleted and its run is gone.
+    /// The conversation is busy, has too many open turns or labels, or has this id with another input; the id was erased; or the message was deleted and its
+    /// run is gone.
     /// </exception>
     public async Task<RunHandle<TOutput>> SendAsync(
         TInput input,
@@ -72,21 +75,26 @@ public sealed partial class AgentConversation<TInput, TOutput>
             json,
             InputIdentity.HashesOf(input, typeof(TInput)),
             SubmitRules.LabelsOf(options) ?? []
-        );
+        )
+        {
+            WhenBusy = options?.WhenBusy ?? WhenBusy.Queue,
+            Budget = options?.ConversationBudget is { } budget ? ConversationBudget.Of(budget) : null,
+        };
+        var name = $"message to a conversation with '{identity.AgentType}'";
+        var arguments = new
+        {
+            identity.Tenant,
+            Key,
+            messageId,
+            input,
+        };
         return new(
-            await CurrentStep.OnceAsync(
-                $"message to a conversation with '{identity.AgentType}'",
-                new
-                {
-                    identity.Tenant,
-                    Key,
-                    messageId,
-                    input,
-                },
-                _ => ExplainedAsync(submissions.SubmitTurnAsync(turn, plan, options ?? new(), cancellationToken)),
-                cancellationToken
-            )
+            turn.WhenBusy == WhenBusy.Refuse
+                ? await RefusableTurn.OnceAsync(name, arguments, SubmitAsync, cancellationToken)
+                : await CurrentStep.OnceAsync(name, arguments, _ => SubmitAsync(), cancellationToken)
         );
+
+        Task<Guid> SubmitAsync() => ExplainedAsync(submissions.SubmitTurnAsync(turn, plan, options ?? new(), cancellationToken));
     }
 
     /// <summary>Returns the latest turns, the oldest of them first. A conversation that has not started has none.</summary>

@@ -102,11 +102,19 @@ internal sealed class RunSubmissions(
         return run.RunId;
     }
 
-    /// <summary>Stores a turn and its submission in one commit, and returns the turn's run. A repeat sends the submission again if no host has accepted it.</summary>
+    /// <summary>Stores a turn, its submission and its cancellations in one commit, and returns the turn's run. A repeat sends the submission again if no host has accepted it.</summary>
     public async Task<Guid> SubmitTurnAsync(NewTurn turn, RunPlan plan, SubmitOptions options, CancellationToken cancellationToken)
     {
         // The store decides the run's id.
-        var (submission, envelope) = Prepare(plan, options with { RunId = Guid.AllBitsSet, Tenant = turn.To.Tenant, Detached = true });
+        var (submission, envelope) = Prepare(
+            plan,
+            SubmitRules.OfRun(options) with
+            {
+                RunId = Guid.AllBitsSet,
+                Tenant = turn.To.Tenant,
+                Detached = true,
+            }
+        );
         turn = turn with { Submission = Encoding.UTF8.GetString(ContractJson.Serialize(submission.Message)) };
         await CurrentStep.FlushAsync();
         await using var work = units.Create();
@@ -121,6 +129,20 @@ internal sealed class RunSubmissions(
         foreach (var insertion in BodyStore.Insertions(work.Dialect, runId, submission.Bodies, isPayload: true))
         {
             work.Execute(insertion);
+        }
+
+        var commands = new RunCommands(units, envelopes);
+        foreach (var open in sent.ToCancel)
+        {
+            commands.Cancel(
+                work,
+                open,
+                turn.To.Tenant,
+                submission.Message.Requester,
+                ConversationRules.InterruptionNote,
+                force: false,
+                urgent: true
+            );
         }
 
         var labels = ConversationRules.LabelsOf(sent.ConversationId!.Value, sent.Labels);

@@ -1,3 +1,5 @@
+using Coordination.Contracts.V1;
+
 namespace Coordination.Workers;
 
 /// <summary>Optional settings of a submission.</summary>
@@ -50,4 +52,13 @@ public sealed record SubmitOptions
     /// Null or a time in the past starts it now.
     /// </summary>
     public DateTimeOffset? StartAt { get; init; }
+
+    /// <summary>For a message to a conversation: what it does if earlier turns have not ended. A repeated message is never refused and cancels nothing.</summary>
+    public WhenBusy WhenBusy { get; init; }
+
+    /// <summary>
+    /// For a message to a conversation: one budget for this turn, all later ones and the runs that they cause. Null leaves the conversation's budget as it is. Other
+    /// values than those named last replace its limits and its mode, and what it has spent still counts.
+    /// </summary>
+    public RunBudget? ConversationBudget { get; init; }
 }

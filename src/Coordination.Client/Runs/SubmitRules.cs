@@ -10,10 +10,10 @@ internal static class SubmitRules
 {
     private const int KeyLength = 200;
 
-    /// <exception cref="ArgumentException">The key or a label is invalid.</exception>
+    /// <exception cref="ArgumentException">The key or a label is invalid, or an option applies only to a turn.</exception>
     public static void Check(SubmitOptions? options)
     {
-        if (options is not null && (KeyFault(options) ?? LabelFault(options.Labels ?? [])) is { } fault)
+        if (options is not null && (KeyFault(options) ?? LabelFault(options.Labels ?? []) ?? TurnOptionFault(options)) is { } fault)
         {
             throw new ArgumentException(fault, nameof(options));
         }
@@ -22,9 +22,10 @@ internal static class SubmitRules
     /// <exception cref="ArgumentException">An option is invalid, or does not apply to a turn of a conversation.</exception>
     public static void CheckTurn(SubmitOptions? options, string tenant)
     {
-        Check(options);
+        Check(OfRun(options));
         var fault = options switch
         {
+            { WhenBusy: var choice } when !Enum.IsDefined(choice) => "WhenBusy must be Queue, Interrupt or Refuse.",
             { RunId: not null } or { IdempotencyKey: not null } or { BusinessScope: not null } =>
                 "A turn cannot have a RunId, an IdempotencyKey or a BusinessScope: its message id identifies it.",
             { StartAt: not null } or { Deadline: not null } =>
@@ -40,6 +41,14 @@ internal static class SubmitRules
             throw new ArgumentException(fault, nameof(options));
         }
     }
+
+    /// <summary>Returns the options of a turn's run, without those of its conversation.</summary>
+    public static SubmitOptions OfRun(SubmitOptions? options) =>
+        (options ?? new()) with
+        {
+            WhenBusy = WhenBusy.Queue,
+            ConversationBudget = null,
+        };
 
     /// <summary>
     /// Returns the run id of a key. Stored runs depend on this formula, so it never changes. It includes the team, because a team cannot read another team's run, and
@@ -64,6 +73,11 @@ internal static class SubmitRules
 
     public static IReadOnlyList<string>? LabelsOf(SubmitOptions? options) =>
         options?.Labels is { Count: > 0 } labels ? [.. labels.Select(label => $"{label.Key}={label.Value}")] : null;
+
+    private static string? TurnOptionFault(SubmitOptions options) =>
+        options is { WhenBusy: WhenBusy.Queue, ConversationBudget: null }
+            ? null
+            : "WhenBusy and ConversationBudget apply only to a message that is sent to a conversation.";
 
     private static string? KeyFault(SubmitOptions options) =>
         options switch

@@ -15,6 +15,11 @@ internal static class EraseCommand
             Arity = ArgumentArity.ZeroOrMore,
         };
         var label = new Option<string?>("--label") { Description = "Erase all runs with exactly this label.", HelpName = "KEY=VALUE" };
+        var conversation = new Option<string?>("--conversation")
+        {
+            Description = "Erase the conversations with this agent type and key, and all their turns.",
+            HelpName = "AGENT/KEY",
+        };
         var query = new Option<string?>("--query")
         {
             Description = "Erase all runs that match label:, scope:, requester: and tenant: exactly.",
@@ -34,6 +39,7 @@ internal static class EraseCommand
         {
             runs,
             label,
+            conversation,
             query,
             tenant,
             detached,
@@ -48,9 +54,15 @@ internal static class EraseCommand
             if (ids.FirstOrDefault(id => !ShortId.IsValid(id.Value)) is { } invalid)
                 result.AddError($"'{invalid.Value}' is not the id of a run or ballot.");
             else if (
-                new[] { ids.Count > 0, result.GetResult(label) is not null, result.GetResult(query) is not null }.Count(given => given) != 1
+                new[]
+                {
+                    ids.Count > 0,
+                    result.GetResult(label) is not null,
+                    result.GetResult(conversation) is not null,
+                    result.GetResult(query) is not null,
+                }.Count(given => given) != 1
             )
-                result.AddError("Specify exactly one of RUN, --label and --query.");
+                result.AddError("Specify exactly one of RUN, --label, --conversation and --query.");
         });
         return ErasureDialog.Attach(
             command,
@@ -71,6 +83,12 @@ internal static class EraseCommand
                     return pair.Split('=', 2) is [var key, var value]
                         ? await office.Erasures.PlanLabelAsync(key, value, options, cancellationToken)
                         : throw new CommandFailure(ExitCode.Usage, "--label must be KEY=VALUE, for example customer=17.");
+                }
+                if (given.GetValue(conversation) is { } named)
+                {
+                    return named.Split('/', 2) is [var agentType, var key]
+                        ? await office.Erasures.PlanConversationAsync(agentType, key, options, cancellationToken)
+                        : throw new CommandFailure(ExitCode.Usage, "--conversation must be AGENT/KEY, for example chat/17.");
                 }
                 List<Guid> ids = [];
                 foreach (var run in given.GetValue(runs)!)

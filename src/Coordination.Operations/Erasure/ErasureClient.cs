@@ -29,6 +29,18 @@ public sealed class ErasureClient
         CancellationToken cancellationToken = default
     ) => EraseAsync(given => desk.PlanLabelAsync(key, value, given, cancellationToken), options, cancellationToken);
 
+    /// <summary>
+    /// Erases the conversations with an agent type under exactly this key, with the trees of all their turns. That includes deleted ones and those of every
+    /// team, and of every tenant unless the options name one.
+    /// </summary>
+    /// <exception cref="ArgumentException">The agent type, the key or an option is invalid.</exception>
+    public Task<ErasureResult> EraseConversationAsync(
+        string agentType,
+        string key,
+        ErasureOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => EraseAsync(given => desk.PlanConversationAsync(agentType, key, given, cancellationToken), options, cancellationToken);
+
     /// <summary>Erases the value of every version of a shared record. Its name and version numbers remain.</summary>
     /// <exception cref="ArgumentException">The name or an option is invalid.</exception>
     public Task<ErasureResult> EraseRecordAsync(

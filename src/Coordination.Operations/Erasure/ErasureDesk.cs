@@ -34,23 +34,37 @@ internal sealed class ErasureDesk(
     private readonly EraseRunAct act = new(units, audit);
 
     public Task<ErasurePlan> PlanRunsAsync(IEnumerable<Guid> ids, ErasureOptions options, CancellationToken cancellationToken) =>
-        PlanAsync(
-            RequestOf(options) with
-            {
-                Targets = [.. ids.Select(id => new OperationTarget { Run = id })],
-            },
-            options,
-            cancellationToken
-        );
+        PlanAsync(Checked(RequestOf(options, ids)), options, cancellationToken);
 
     public Task<ErasurePlan> PlanQueryAsync(string query, ErasureOptions options, CancellationToken cancellationToken) =>
-        PlanAsync(RequestOf(options) with { Select = new() { Query = query } }, options, cancellationToken);
+        PlanAsync(Checked(RequestOf(options) with { Select = new() { Query = query } }), options, cancellationToken);
 
     public Task<ErasurePlan> PlanLabelAsync(string key, string value, ErasureOptions options, CancellationToken cancellationToken)
     {
         if (SubmitRules.LabelFault(key, value) is { } fault)
             throw Invalid($"The label {fault}.");
         return PlanQueryAsync($"label:\"{key}={value}\"", options, cancellationToken);
+    }
+
+    /// <summary>The operation names only runs, so neither it nor the audit log has the key.</summary>
+    public async Task<ErasurePlan> PlanConversationAsync(
+        string agentType,
+        string key,
+        ErasureOptions options,
+        CancellationToken cancellationToken
+    )
+    {
+        if (string.IsNullOrWhiteSpace(agentType) || string.IsNullOrWhiteSpace(key) || (agentType + key).Any(char.IsControl))
+            throw Invalid("A conversation needs an agent type and a key, without control characters.");
+        // No conversation may match, and a request must have a target.
+        Checked(RequestOf(options, [Guid.Empty]));
+        var turns = await units.QueryAsync(
+            ConversationErasure.FirstTurns(agentType, key, options.Tenant),
+            row => row.Id("run_id"),
+            cancellationToken
+        );
+        var reason = options.Reason is { } given ? SubjectKey.Redact(given, [key]) : null;
+        return await PlanAsync(RequestOf(options, turns) with { Reason = reason }, options, cancellationToken);
     }
 
     public async Task<ErasurePlan> PlanRecordAsync(string name, ErasureOptions options, CancellationToken cancellationToken)
@@ -208,7 +222,7 @@ internal sealed class ErasureDesk(
 
     private async Task<ErasurePlan> PlanAsync(OperationRequest request, ErasureOptions options, CancellationToken cancellationToken)
     {
-        request = await act.ConcealAsync(Checked(request), cancellationToken);
+        request = await act.ConcealAsync(request, cancellationToken);
         HashSet<string>? tenants = options.Tenant is { } tenant ? [tenant] : null;
         var targets = await act.TargetsAsync(request, tenants, await selection.NowAsync(cancellationToken), cancellationToken);
         var trees = await ErasureSurvey.ReadAsync(units, targets, request.Parameters, cancellationToken);
@@ -255,6 +269,12 @@ internal sealed class ErasureDesk(
             Kind = OperationKind.RunErase,
             Reason = options.Reason,
             Parameters = new() { Detached = options.IncludeDetached, Records = options.IncludeRecords },
+        };
+
+    private static OperationRequest RequestOf(ErasureOptions options, IEnumerable<Guid> runs) =>
+        RequestOf(options) with
+        {
+            Targets = [.. runs.Select(id => new OperationTarget { Run = id })],
         };
 
     private static OperationRequest RequestOf(RecordName record, string? reason) =>

@@ -38,7 +38,7 @@ internal sealed class SubjectKey(byte[] key)
         };
 
     /// <summary>Replaces whole words only, so that erasing customer 17 leaves "ticket 1789" readable.</summary>
-    private static string Redact(string reason, IEnumerable<string> subjects)
+    public static string Redact(string reason, IEnumerable<string> subjects)
     {
         var named = subjects
             .Where(subject => !string.IsNullOrWhiteSpace(subject) && reason.Contains(subject, StringComparison.OrdinalIgnoreCase))

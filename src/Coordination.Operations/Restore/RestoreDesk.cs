@@ -31,7 +31,10 @@ internal sealed class RestoreDesk(
         await PauseAsync(file, viewer, ct);
         await RaiseTokensAsync(ct);
         if (file is not null)
+        {
             await runs.DeleteConversationsAsync(file, viewer, ct);
+            await runs.MarkLostTurnsAsync(file, ct);
+        }
         await runs.SendAsync(file, await RestoreLog.ReadAsync(units, ct), viewer, ct);
         await EraseAsync(file, viewer, ct);
         await audit.WriteAsync(Entry(viewer, RestoreLog.Apply, RestoreFile.NameOf(file), "fencing tokens raised"), ct);

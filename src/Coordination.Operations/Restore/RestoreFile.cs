@@ -30,7 +30,7 @@ internal sealed record RestoreFile
     public required string Format { get; init; }
     public required Guid Installation { get; init; }
 
-    /// <summary>Limits the runs, effects and budgets. The other lists are always complete.</summary>
+    /// <summary>Limits the runs, turns, effects and budgets. The other lists are always complete.</summary>
     public required DateTimeOffset? Since { get; init; }
     public required DateTimeOffset SavedAt { get; init; }
 
@@ -42,6 +42,9 @@ internal sealed record RestoreFile
 
     /// <summary>All conversations. One that only the backup has was deleted later.</summary>
     public required IReadOnlyList<Guid> Conversations { get; init; }
+
+    /// <summary>The runs of the turns that were sent after <see cref="Since"/>; null in a file of release 0.4.</summary>
+    public IReadOnlyList<Guid>? Turns { get; init; }
     public required IReadOnlyList<SavedStop> Stops { get; init; }
 
     /// <summary>The schedules that were paused or deleted.</summary>

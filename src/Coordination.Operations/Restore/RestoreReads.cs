@@ -29,6 +29,13 @@ internal sealed class RestoreReads(IUnitOfWorkFactory units)
             LastActivity = await LastActivityAsync(before: null, ct),
             LastOmitted = await LastActivityAsync(start, ct),
             Conversations = await IdsAsync($"SELECT id FROM coordination.conversation", ct),
+            Turns = await IdsAsync(
+                $"""
+                SELECT run_id AS id FROM coordination.conversation_turn WHERE sent_at >= {start}
+                UNION SELECT CASE input_hash WHEN '' THEN message ELSE run_id END FROM coordination.conversation_tombstone WHERE ended_at >= {start}
+                """,
+                ct
+            ),
             Stops = await StopsAsync(ct),
             PausedSchedules = await IdsAsync($"SELECT id FROM coordination.schedule WHERE paused OR deleted_at IS NOT NULL", ct),
             Cancelled = cancelled,

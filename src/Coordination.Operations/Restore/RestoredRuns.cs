@@ -59,6 +59,23 @@ internal sealed class RestoredRuns(IUnitOfWorkFactory units, EnvelopeFactory env
         }
     }
 
+    /// <summary>Remembers the turns of the lost period, so that their messages neither interrupt nor are refused when they are sent again.</summary>
+    public async Task MarkLostTurnsAsync(RestoreFile file, CancellationToken ct)
+    {
+        foreach (var page in (file.Turns ?? []).Chunk(1_000))
+        {
+            Sql known = $"""
+                SELECT run_id AS id FROM coordination.conversation_turn WHERE run_id {page:in}
+                UNION SELECT run_id FROM coordination.conversation_tombstone WHERE run_id {page:in}
+                """;
+            var lost = page.Except(await reads.IdsAsync(known, ct));
+            await using var work = units.Create(alone: true);
+            foreach (var runId in lost)
+                work.Execute(ConversationStore.MarkLost(runId));
+            await work.CommitAsync(ct);
+        }
+    }
+
     /// <summary>Says what no host has handled yet. The queries follow the order of a run's life, so a run cannot pass between them unnoticed.</summary>
     public async Task<IReadOnlyList<string>> WaitingAsync(RestoreFile? file, RestoreLog log, CancellationToken ct)
     {

@@ -254,6 +254,7 @@ internal static class TableRights
         "conversation_read",
         "conversation_send",
         "conversation_submit",
+        "conversation_submit_with",
         "cost_of_run",
         "empty_inbox_bucket",
         "erasure_guard",

@@ -1,12 +1,13 @@
 using System.Text.Json;
+using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
 
 /// <summary>
-/// Ends the turns whose submission was discarded or never arrives, or whose run a host of an earlier release has handled, and repeats lost wake-ups. It
-/// reads only open turns.
+/// Ends the turns whose submission was discarded or never arrives, or whose run a host of an earlier release has handled, and repeats lost wake-ups and
+/// interruptions. It reads only open turns.
 /// </summary>
 internal sealed class ConversationRepair(IUnitOfWorkFactory units, EnvelopeFactory envelopes)
 {
@@ -38,14 +39,15 @@ internal sealed class ConversationRepair(IUnitOfWorkFactory units, EnvelopeFacto
     private Task<IReadOnlyList<Stalled>> FindAsync(Stalled? after, CancellationToken cancellationToken) =>
         units.QueryAsync(
             $"""
-            SELECT t.conversation_id, t.number, t.run_id, t.admitted, r.status, r.ended_at, r.outputs, {IsRefused} AS is_refused,
+            SELECT t.conversation_id, t.number, t.run_id, t.admitted, t.interrupted, r.status, r.ended_at, r.outputs, {IsRefused} AS is_refused,
               (SELECT max(h.attempt) FROM coordination.run_history h WHERE h.run_id = t.run_id AND h.type = {HistoryEvents.StepCompleted}) AS attempt
             FROM coordination.conversation_turn t JOIN coordination.conversation c ON c.id = t.conversation_id
             LEFT JOIN coordination.run r ON r.run_id = t.run_id
             WHERE t.status = 'open' AND (t.conversation_id, t.number) > ({after?.ConversationId ?? Guid.Empty}, {after?.Number
                 ?? 0}) AND CASE
-              WHEN NOT t.admitted THEN {IsRefused} OR t.sent_at < {-AdmissionLimit:fromNow}
+              WHEN NOT t.admitted THEN {IsRefused} OR t.interrupted OR t.sent_at < {-AdmissionLimit:fromNow}
               WHEN r.run_id IS NULL OR r.ended_at IS NOT NULL THEN TRUE
+              WHEN t.interrupted THEN r.status = 'Running'
               ELSE t.number = c.settled_turn + 1 AND NOT EXISTS (
                 SELECT 1 FROM coordination.run_history h WHERE h.run_id = t.run_id AND h.type IN ({HistoryEvents.StepResumed}, {HistoryEvents.StepDispatched}))
               END
@@ -55,9 +57,14 @@ internal sealed class ConversationRepair(IUnitOfWorkFactory units, EnvelopeFacto
             cancellationToken
         );
 
-    /// <summary>Returns null for a turn that only needs to be woken.</summary>
+    /// <summary>Returns null for a turn that only needs to be woken or cancelled.</summary>
     private static TurnEnd? EndOf(Row row) =>
-        !row.Bool("admitted") ? new TurnEnd(row.Bool("is_refused") ? TurnStatus.Rejected : TurnStatus.Expired)
+        !row.Bool("admitted")
+            ? new TurnEnd(
+                row.Bool("is_refused") ? TurnStatus.Rejected
+                : row.Bool("interrupted") ? TurnStatus.Cancelled
+                : TurnStatus.Expired
+            )
         : row.IsNull("status") ? new TurnEnd(TurnStatus.Expired)
         : row.IsNull("ended_at") ? null
         : TurnEnd.Of(
@@ -74,10 +81,30 @@ internal sealed class ConversationRepair(IUnitOfWorkFactory units, EnvelopeFacto
             || turn.IsAdmitted != stalled.IsAdmitted
         )
             return;
-        if ((stalled.End is { } end ? await ConversationTurns.EndAsync(work, turn, end, cancellationToken) : turn.RunId) is { } next)
+        if (stalled.End is null && turn.IsInterrupted)
+            Cancel(work, turn);
+        else if ((stalled.End is { } end ? await ConversationTurns.EndAsync(work, turn, end, cancellationToken) : turn.RunId) is { } next)
             work.Send(LockWake.Of(envelopes, next, turn.Tenant, ConversationTurns.WakeKind));
         await work.CommitAsync(cancellationToken);
     }
+
+    /// <summary>The message has only the rights of the conversation's team.</summary>
+    private void Cancel(IUnitOfWork work, OpenTurn turn) =>
+        RunCommands.Send(
+            work,
+            new CancelRun
+            {
+                RunId = turn.RunId,
+                RequestedBy = $"conversation {turn.ConversationId}",
+                Note = ConversationRules.InterruptionNote,
+            },
+            envelopes.Root(turn.RunId, turn.Tenant) with
+            {
+                RunId = turn.RunId,
+            },
+            urgent: true,
+            sentBy: turn.Owner is "" ? null : turn.Owner
+        );
 
     private sealed record Stalled(Guid ConversationId, int Number, Guid RunId, bool IsAdmitted, TurnEnd? End);
 }

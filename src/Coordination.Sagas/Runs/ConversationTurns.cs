@@ -30,6 +30,12 @@ internal sealed record OpenTurn(Guid ConversationId, int Number, Guid RunId, str
     /// <summary>Whether a host has accepted the run as this turn. Until then, the run id is only the sender's claim.</summary>
     public bool IsAdmitted { get; init; }
 
+    /// <summary>Whether a later message has asked for its cancellation. It does not start any more.</summary>
+    public bool IsInterrupted { get; init; }
+
+    /// <summary>Whether a message has named a budget for the conversation.</summary>
+    public bool HasBudget { get; init; }
+
     /// <summary>The attempt whose changes the row has.</summary>
     public int? ProposedBy { get; init; }
     public bool Replaces { get; init; }
@@ -37,7 +43,7 @@ internal sealed record OpenTurn(Guid ConversationId, int Number, Guid RunId, str
     /// <summary>The number of the next open turn.</summary>
     public int? Next { get; init; }
 
-    /// <summary>The run of the next open turn, if a host has accepted it.</summary>
+    /// <summary>The run of the next open turn, if a host has accepted it and it is not interrupted.</summary>
     public Guid? NextRunId { get; init; }
 }
 
@@ -88,7 +94,11 @@ internal static class ConversationTurns
                 _ => 1,
                 token
             );
-            return start with { IsQueued = !turn.IsCurrent };
+            return start with
+            {
+                IsQueued = !turn.IsCurrent || turn.IsInterrupted,
+                Budget = turn.HasBudget ? BudgetRules.OfConversation(turn.ConversationId) : null,
+            };
         }
         if (await EndAsync(work, turn, new TurnEnd(TurnStatus.Rejected), token) is { } next)
             mail.WakeTurn(work, next, turn.Tenant);
@@ -109,9 +119,11 @@ internal static class ConversationTurns
     public static async ValueTask<bool> CancelUnacceptedAsync(Guid runId, RunMail mail, RunDelivery delivery)
     {
         var (work, cause, team, token) = delivery;
+        if (await LockAsync(work, runId, token) is not { } turn)
+            return await HasEndedInterruptedAsync(work, runId, token);
         // A client learns a run's tenant only from the run, so it may have named the default one.
         if (
-            await LockAsync(work, runId, token) is not { IsAdmitted: false } turn
+            turn.IsAdmitted
             || (turn.Tenant != cause.Tenant && (team is not null || cause.Tenant != Envelope.DefaultTenant))
             || (team is { ForPeople: false } && team.Login != turn.Owner)
         )
@@ -138,7 +150,8 @@ internal static class ConversationTurns
         var found = await work.QueryAsync(
             $"""
             SELECT c.id, c.tenant, c.team, c.agent_type, t.number, t.number = c.settled_turn + 1 AS is_current, t.admitted, t.attempt, t.replaces,
-              n.number AS next_number, CASE WHEN n.admitted THEN n.run_id END AS next_run
+              t.interrupted, c.budget IS NOT NULL AS has_budget,
+              n.number AS next_number, CASE WHEN n.admitted AND NOT n.interrupted THEN n.run_id END AS next_run
             FROM coordination.conversation_turn t JOIN coordination.conversation c ON c.id = t.conversation_id
             LEFT JOIN coordination.conversation_turn n ON n.conversation_id = c.id AND n.number = (
               SELECT min(o.number) FROM coordination.conversation_turn o WHERE o.conversation_id = c.id AND o.number > t.number AND o.status = 'open')
@@ -148,6 +161,8 @@ internal static class ConversationTurns
             {
                 IsCurrent = row.Bool("is_current"),
                 IsAdmitted = row.Bool("admitted"),
+                IsInterrupted = row.Bool("interrupted"),
+                HasBudget = row.Bool("has_budget"),
                 ProposedBy = row.IntOrNull("attempt"),
                 Replaces = row.Bool("replaces"),
                 Next = row.IntOrNull("next_number"),
@@ -165,10 +180,7 @@ internal static class ConversationTurns
         var adopts = turn.IsCurrent && end.Attempt is not null && end.Attempt == turn.ProposedBy;
         if (adopts)
             Adopt(work, turn);
-        var acts =
-            turn is { IsCurrent: true, IsAdmitted: true } && end.Status != TurnStatus.Completed
-                ? await new TurnActs(work, turn.RunId, cancellationToken).PartAsync(end)
-                : null;
+        var acts = await UnfinishedPartAsync(new TurnActs(work, turn.RunId, cancellationToken), turn, end);
         work.Execute(
             $"""
             UPDATE coordination.conversation_turn
@@ -190,6 +202,24 @@ internal static class ConversationTurns
         );
         return turn.NextRunId;
     }
+
+    private static async Task<string?> UnfinishedPartAsync(TurnActs acts, OpenTurn turn, TurnEnd end) =>
+        turn switch
+        {
+            _ when end.Status is TurnStatus.Completed or TurnStatus.Rejected => null,
+            { IsAdmitted: true } when turn.IsCurrent || turn.IsInterrupted => await acts.PartAsync(end, turn.IsInterrupted),
+            { IsInterrupted: true } => await acts.PartWithoutRunAsync(end),
+            _ => null,
+        };
+
+    /// <summary>The cancellation of an interrupted turn is obsolete if the turn was rejected or ended in another way, and must not become a dead letter.</summary>
+    private static async Task<bool> HasEndedInterruptedAsync(IUnitOfWork work, Guid runId, CancellationToken cancellationToken) =>
+        await work.QueryAsync(
+            $"SELECT 1 FROM coordination.conversation_turn WHERE run_id = {runId} AND interrupted AND NOT admitted",
+            _ => 1,
+            cancellationToken
+        )
+            is [_];
 
     /// <summary>Stores a rejection in place of the run, from which its waiting callers learn how the turn has ended.</summary>
     private static void TellWaiters(IUnitOfWork work, OpenTurn turn, TurnStatus status)

@@ -17,6 +17,9 @@ internal abstract record SubmissionVerdict
 
         /// <summary>Whether the run is a turn that must wait for earlier turns of its conversation.</summary>
         public bool IsQueued { get; init; }
+
+        /// <summary>The id of the budget of a turn's conversation, if it has one.</summary>
+        public string? Budget { get; init; }
     }
 
     /// <summary>An unfinished run has the same business scope, and the submitter shares its result.</summary>

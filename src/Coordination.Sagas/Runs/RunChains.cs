@@ -12,9 +12,17 @@ internal sealed class RunChains(SqlDialect sql, LoopPolicy loops)
     private readonly string chain = sql.Table("run_chain");
 
     /// <summary>Records a new run's chain and own budget. Returns the ids of the budgets that cover it, or null. It reads nothing for a run that no step has submitted.</summary>
-    public async ValueTask<string?> StartAsync(SubmitRun submission, ChainOrigin? origin, bool isChild, RunDelivery delivery)
+    public async ValueTask<string?> StartAsync(
+        SubmitRun submission,
+        ChainOrigin? origin,
+        bool isChild,
+        string? conversationBudget,
+        RunDelivery delivery
+    )
     {
         var (work, ids) = (delivery.Work, BudgetRules.Split(origin?.Budgets).ToList());
+        if (conversationBudget is not null)
+            ids = ids.With(conversationBudget);
         if (origin is not null)
         {
             ids = origin.IsCompensating ? ids.With(BudgetRules.Compensation) : ids;

@@ -334,7 +334,7 @@ public sealed class RunDriver
             store.Below(work, submission.RunId, caller.RunId, parent);
         }
         var origin = await store.Chains.OriginAsync(submission, delivery);
-        saga.Budgets = await store.Chains.StartAsync(submission, origin, isChild: parent is not null, delivery);
+        saga.Budgets = await store.Chains.StartAsync(submission, origin, isChild: parent is not null, start.Budget, delivery);
         if ((rerun?.Request.SourceRunId ?? origin?.RunId) is { } source)
             work.Execute(LabelTable.Inherit(submission.RunId, source));
         RunLabels.Add(submission, submission.RunId, delivery);

@@ -88,7 +88,7 @@ internal sealed partial class RunRetention(
             ("spend", $"at < {before} AND settled"),
             ("run_chain", $"at < {before}"),
             ("run_cost", $"changed_at < {before}"),
-            ("budget", $"changed_at < {before} AND period IS NULL"),
+            ("budget", $"changed_at < {before} AND period IS NULL AND id NOT LIKE {BudgetRules.ConversationPrefix + "%"}"),
             ("spend_alert", $"raised_at < {before}"),
             ("run_label", $"run_ended_at < {before}"),
         ];

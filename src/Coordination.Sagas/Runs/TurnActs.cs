@@ -10,8 +10,8 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
 {
     private const int Limit = ActMessages.MaxActs + 1;
 
-    /// <summary>Returns the part that the turn adds to the history; null if it has no acts.</summary>
-    public async Task<string?> PartAsync(TurnEnd end)
+    /// <summary>Returns the part that the turn adds to the history; null if it has no acts and was not interrupted.</summary>
+    public async Task<string?> PartAsync(TurnEnd end, bool isInterrupted)
     {
         var effects = end.IsCompensated ? [] : await EffectsAsync();
         var records = await RecordsAsync([.. effects.Select(effect => effect.Key)]);
@@ -38,17 +38,27 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
             .. Commands(history, records),
             .. await ChildRunsAsync(),
         ];
-        if (acts.Count == 0)
+        if (acts.Count == 0 && !isInterrupted)
             return null;
         var message = records.LastOrDefault(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.TurnMessageTool });
-        var ending = end.Status switch
+        return await WriteAsync(message?.Result?.AsString(), acts, end, isInterrupted);
+    }
+
+    /// <summary>Returns the part of an interrupted turn that no host has accepted. A run with its id may be another team's, so no journal is read.</summary>
+    public Task<string> PartWithoutRunAsync(TurnEnd end) => WriteAsync(message: null, [], end, isInterrupted: true);
+
+    private async Task<string> WriteAsync(string? message, List<TurnAct> acts, TurnEnd end, bool isInterrupted)
+    {
+        var how = end.Status switch
         {
-            TurnStatus.Cancelled => "was cancelled",
+            TurnStatus.Cancelled => isInterrupted ? "was interrupted by a later message" : "was cancelled",
             TurnStatus.Expired => "expired",
             _ => "failed",
         };
-        var text = message?.Result?.AsString() ?? ActMessages.MessageOf(await InputAsync());
-        return ActMessages.Write(runId, text, acts, $"{ending} before its reply");
+        var ending = $"{how} before its reply";
+        return message is not null ? ActMessages.Write(runId, message, acts, ending)
+            : isInterrupted ? ActMessages.Write(runId, ActMessages.Withheld, acts, ending, await InputAsync())
+            : ActMessages.Write(runId, ActMessages.MessageOf(await InputAsync()), acts, ending);
     }
 
     /// <summary>Whether a model has asked for the call. The result of any other was for the agent's code, and may be confidential.</summary>
@@ -67,6 +77,7 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
             let completion = completions[request.At("number").AsInteger()].LastOrDefault()
             let result = completion.At("value").AsString()
             where result is not null || completion.At("threw").ValueKind != JsonValueKind.True
+            where !RefusableTurn.IsRefusal(Parse(result))
             select new TurnAct(
                 request.At("name").AsString() ?? "",
                 arguments[request.At("hash").AsString()].FirstOrDefault(),

@@ -7,7 +7,7 @@ namespace Coordination.Workers;
 
 /// <summary>
 /// A conversation as its current turn sees it. Every execution of the turn starts from what the earlier turns have left. The changes are stored only if the
-/// turn completes. Otherwise the history gets the turn's message and acts, if it has acted.
+/// turn completes. Otherwise the history gets the turn's message and acts, if it has acted or was interrupted.
 /// </summary>
 public sealed class ConversationContext
 {
@@ -20,6 +20,9 @@ public sealed class ConversationContext
     private readonly InPlaceEdits edits;
     private readonly StepRecords state;
     private readonly string? storedState;
+
+    /// <summary>Gives a withheld message its text, once the agent has said how.</summary>
+    private Func<ChatMessage, ChatMessage> withText = message => message;
 
     internal ConversationContext(TurnStart start, EffectSession session)
     {
@@ -38,7 +41,7 @@ public sealed class ConversationContext
         Notes = new ConversationNotes(start.Parts, responses);
         responses.History = () => history.IsValueCreated ? history.Value.Loaded.Select(mark => mark.Message) : [];
         responses.State = storedState;
-        responses.ActsSince = id => storedState?.Contains(id, StringComparison.Ordinal) is true ? Notes.LatestActs() : [];
+        responses.ActsSince = id => storedState?.Contains(id, StringComparison.Ordinal) is true ? Notes.LatestActs().Select(withText) : [];
         session.UnansweredCalls = new();
         session.TurnMessage = () => Prompt ?? (history.IsValueCreated ? history.Value.AddedUserText() : null);
         session.Scheduler.WatchMessages = fromStart =>
@@ -65,6 +68,22 @@ public sealed class ConversationContext
     internal string? Prompt { get; set; }
 
     internal ConversationNotes Notes { get; }
+
+    /// <summary>
+    /// Puts into <see cref="History"/> the messages of the turns that were interrupted before the agent had added them. Until then each is a placeholder,
+    /// because only the agent knows what a model may see of an input. Call it first, in the agent's own code.
+    /// </summary>
+    /// <typeparam name="TInput">The agent's input.</typeparam>
+    /// <param name="textOf">Returns the user's message for an input, redacted as the agent redacts its own.</param>
+    public void IncludeInterrupted<TInput>(Func<TInput, string> textOf)
+    {
+        ArgumentNullException.ThrowIfNull(textOf);
+        withText = message => InterruptedMessages.IsWithheld(message) ? InterruptedMessages.WithText(message, textOf) : message;
+        foreach (var (index, message) in History.Index().Where(one => InterruptedMessages.IsWithheld(one.Item)).ToList())
+        {
+            History[index] = withText(message);
+        }
+    }
 
     /// <summary>Returns the conversation's state: one value of up to 32 KB as JSON. Tools may read and set it too.</summary>
     /// <typeparam name="T">The value. Members that it does not declare are ignored, and <see cref="SharedRecord{T}.Set"/> keeps them.</typeparam>
@@ -98,6 +117,11 @@ public sealed class ConversationContext
         }
 
         edits.CatchUp();
+        if (history is { IsValueCreated: true, Value.HasNewPlaceholder: true })
+        {
+            session.Warn(InterruptedMessages.Warning);
+        }
+
         if (history.IsValueCreated && session.ActsMissingFrom(history.Value.Added()) is [_, ..] acts)
         {
             var part = ActMessages.Write(session.RunId, Prompt ?? ActMessages.MessageOf(input), acts, "has acted");

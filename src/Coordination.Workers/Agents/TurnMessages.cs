@@ -20,6 +20,14 @@ internal sealed class TurnMessages : Collection<ChatMessage>
 
     public bool HasChanged => Differs(Loaded);
 
+    /// <summary>Whether a message that was interrupted since the last completed turn still lacks its text.</summary>
+    public bool HasNewPlaceholder =>
+        Enumerable
+            .Reverse(Loaded)
+            .Select(mark => mark.Message)
+            .TakeWhile(StoredResponses.IsAct)
+            .Any(message => InterruptedMessages.IsWithheld(message) && Copy().Contains(message));
+
     /// <summary>Returns the repaired messages to store, and whether they replace the loaded ones.</summary>
     /// <param name="faults">Takes what the repair has found.</param>
     public (ChatMessage[] Messages, bool Replaces) Changes(List<HistoryFault> faults)

@@ -33,8 +33,9 @@ internal static class AgentInvocation
                 effects?.Policy.AttemptFailed(error);
             }
 
-            // The agent may have worded the user's message only after an act, for example one that redacts it.
-            if (effects?.Scheduler.History.LastAct is not null)
+            // The agent may have worded the user's message only after an act, for example one that redacts it. An interrupted turn needs the
+            // message without an act too. A step that has made no request keeps its journal empty.
+            if (effects is { Scheduler.History.LastNumber: > 0 })
             {
                 effects.NoteTurnMessage();
             }

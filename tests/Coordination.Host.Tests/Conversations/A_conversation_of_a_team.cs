@@ -92,6 +92,21 @@ public sealed class A_conversation_of_a_team(Street street)
         (await blue.WaitAsync(failed.RunId, Street.Patience, Token)).StandingActs.ShouldBe(["teller: refund@1 (done)"]);
         (await shopLogin.ReadAsync($"SELECT tool FROM coordination.standing_acts('{failed}')")).ShouldBeEmpty();
 
+        // A message interrupts only its own team's turns.
+        var (mine, theirs) = (blue.Conversation(Scribe.Contract, "19"), street.Shop.Conversation(Scribe.Contract, "19"));
+        var spared = await theirs.SendAsync(new("wait"), "1", null, Token);
+        var interrupted = await mine.SendAsync(new("wait"), "1", null, Token);
+        var options = new SubmitOptions
+        {
+            WhenBusy = WhenBusy.Interrupt,
+            ConversationBudget = new() { Usd = 5m },
+        };
+        await blue.WaitAsync(await mine.SendAsync(new("b"), "2", options, Token), Street.Patience, Token);
+        (await blue.WaitAsync(interrupted.RunId, Street.Patience, Token)).Status.ShouldBe("cancelled");
+        await street.Shop.SendAsync(spared, "go", "", null, Token);
+        (await street.Shop.WaitAsync(spared, Street.Patience, Token)).Value.ShouldBe("0:");
+        (await mine.DeleteAsync(Token)).ShouldBeTrue();
+
         string Propose(string part) => $"SELECT '' FROM coordination.conversation_propose('{waiting}', 'scribe', 1, {part}, TRUE, '9')";
     }
 

@@ -31,7 +31,17 @@ internal sealed class Scribe : IAgent<Scribe.Line, string>
     }
 
     /// <summary>Stores a turn as a client does, whose text is its message id too, and loses its submission.</summary>
-    public static async Task<Guid> LoseAsync(IUnitOfWorkFactory units, string key, string text, CancellationToken cancellationToken)
+    public static Task<Guid> LoseAsync(IUnitOfWorkFactory units, string key, string text, CancellationToken cancellationToken) =>
+        LoseAsync(units, key, text, WhenBusy.Queue, cancellationToken);
+
+    /// <summary>Also loses the cancellations of the turns that the message interrupts.</summary>
+    public static async Task<Guid> LoseAsync(
+        IUnitOfWorkFactory units,
+        string key,
+        string text,
+        WhenBusy whenBusy,
+        CancellationToken cancellationToken
+    )
     {
         var line = new Line(text);
         var plan = Plan.Named("scribe").Step("scribe", "scribe", line, contract: TurnContract.Mark(Contract.Name));
@@ -50,6 +60,7 @@ internal sealed class Scribe : IAgent<Scribe.Line, string>
         )
         {
             Submission = Encoding.UTF8.GetString(ContractJson.Serialize(submission)),
+            WhenBusy = whenBusy,
         };
         await using var work = units.Create();
         var sent = await ConversationStore.Of(work.Dialect).SendAsync(work, turn, cancellationToken);

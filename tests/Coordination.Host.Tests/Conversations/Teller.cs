@@ -11,9 +11,16 @@ internal sealed class Teller(Teller.Bank bank, RunClient runs) : IAgent<Teller.R
     public static readonly AgentContract<Request, string> Contract = new("teller");
     public static readonly AgentContract<Request, string> Cashier = new("cashier");
     private static readonly EffectTool Refund = new("refund", EffectClass.Keyed) { Scope = ["cents"] };
+    private static readonly EffectTool Report = new("report", EffectClass.Idempotent) { MostCostUsd = 1m };
 
     public async Task<string> ExecuteAsync(Request input, AgentContext context, CancellationToken cancellationToken)
     {
+        if (input.Words == "include read")
+        {
+            context.Conversation.IncludeInterrupted<Request>(request => Redact(request.Words));
+            return string.Join('\n', context.Conversation.History.Select(Describe));
+        }
+
         var reply = context.IsInConversation ? string.Join('\n', context.Conversation.History.Select(Describe)) : $"{input.Cents}";
         foreach (var word in input.Words.Split(' '))
         {
@@ -47,12 +54,37 @@ internal sealed class Teller(Teller.Bank bank, RunClient runs) : IAgent<Teller.R
                 case "ask":
                     await context.AskPersonAsync("go", new PersonQuestion<bool>("Continue?"), cancellationToken);
                     break;
+                case "buy":
+                    await context.Effect(Report, new { input.Cents }, (_, _) => Task.FromResult("report"));
+                    break;
+                case "block":
+                    await context.Effect("lookup", EffectClass.Pure, null, (_, token) => bank.BlockAsync(input.Customer, token));
+                    break;
+                case "knock":
+                    reply = await KnockAsync(input.Customer, cancellationToken);
+                    break;
                 case "fail":
                     throw new PermanentFailure("The model has refused the prompt.");
             }
         }
 
         return reply;
+    }
+
+    private static string Redact(string words) => words.Replace("4111", "****", StringComparison.Ordinal);
+
+    private async Task<string> KnockAsync(string customer, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await runs.Conversation(Contract, customer)
+                .SendAsync(new(customer, ""), "knock", new() { WhenBusy = WhenBusy.Refuse }, cancellationToken);
+            return "accepted";
+        }
+        catch (ConversationException busy)
+        {
+            return $"refused by turn {busy.OpenTurn}";
+        }
     }
 
     private static string Describe(ChatMessage message) =>
@@ -70,6 +102,16 @@ internal sealed class Teller(Teller.Bank bank, RunClient runs) : IAgent<Teller.R
     internal sealed class Bank
     {
         private readonly ConcurrentDictionary<string, string> customers = new();
+        private readonly ConcurrentDictionary<string, TaskCompletionSource> blocked = new();
+
+        public TaskCompletionSource Blocked(string customer) =>
+            blocked.GetOrAdd(customer, _ => new(TaskCreationOptions.RunContinuationsAsynchronously));
+
+        public Task BlockAsync(string customer, CancellationToken cancellationToken)
+        {
+            Blocked(customer).TrySetResult();
+            return Task.Delay(Timeout.Infinite, cancellationToken);
+        }
 
         public string Pay(string key, string customer)
         {

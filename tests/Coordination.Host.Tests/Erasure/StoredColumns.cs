@@ -82,7 +82,7 @@ internal static class StoredColumns
         budget_wait: step_id budget_id agent_type unpriced_model
         contract_deprecation: agent_type contract successor announced
         contract_schema: agent_type contract hash input_schema output_schema build
-        conversation: tenant team agent_type
+        conversation: tenant team agent_type budget
         conversation_tombstone: input_hash
         conversation_turn: status
         dead_letter: direction endpoint reason message_type destination content_type settled_by state alike written_by

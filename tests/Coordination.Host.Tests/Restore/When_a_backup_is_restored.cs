@@ -156,6 +156,30 @@ public abstract class When_a_backup_is_restored : IAsyncLifetime
         (await Runs.Conversation(contract, "deleted").GetTurnsAsync(cancellationToken: Cancel)).ShouldBeEmpty();
     }
 
+    [Fact]
+    public async Task A_lost_message_is_not_refused_because_of_a_later_one()
+    {
+        var contract = new Contracts.AgentContract<Order, string>("clerk");
+        var options = new SubmitOptions { WhenBusy = WhenBusy.Refuse };
+        await StartAsync();
+        await StopAsync();
+        var backup = await CopyAsync();
+        await StartAsync();
+        var lost = await Runs.Conversation(contract, "17").SendAsync(new("greet", "Ida"), "1", options, Cancel);
+        await EndsAsync(lost, "completed");
+        (await TypeAsync("runs erase --conversation clerk/17 --dry-run --json")).Json.GetProperty("runs").GetInt32().ShouldBe(1);
+        await StopAsync();
+        saved = (await TypeAsync("restore save")).Out;
+        database = backup;
+        await TypeAsync("restore begin -");
+        await StartAsync();
+        var chat = Runs.Conversation(contract, "17");
+        await chat.SendAsync(new("pay", "Ida"), "2", options, Cancel);
+
+        (await chat.SendAsync(new("greet", "Ida"), "1", options, Cancel)).ShouldBe(lost);
+        await Should.ThrowAsync<ConversationException>(() => chat.SendAsync(new("greet", "Ida"), "3", options, Cancel));
+    }
+
     protected abstract string TokenColumn { get; }
 
     protected abstract Task<string> CreateAsync();
