@@ -14,7 +14,8 @@ CREATE TABLE conversation (
     state_turn INTEGER NOT NULL DEFAULT 0,
     labels TEXT NOT NULL DEFAULT '[]',
     created_at INTEGER NOT NULL,
-    active_at INTEGER NOT NULL
+    active_at INTEGER NOT NULL,
+    budget TEXT
 );
 CREATE INDEX ix_conversation_active_at ON conversation (active_at);
 CREATE UNIQUE INDEX ix_conversation_key ON conversation (tenant, team, agent_type, key);
@@ -24,10 +25,12 @@ CREATE TABLE conversation_tombstone (
     first_run_id TEXT NOT NULL,
     message TEXT NOT NULL,
     input_hash TEXT NOT NULL,
-    ended_at INTEGER NOT NULL
+    ended_at INTEGER NOT NULL,
+    key_digest TEXT
 );
 CREATE INDEX ix_conversation_tombstone_ended_at ON conversation_tombstone (ended_at);
 CREATE INDEX ix_conversation_tombstone_first_run_id ON conversation_tombstone (first_run_id);
+CREATE INDEX ix_conversation_tombstone_key_digest ON conversation_tombstone (key_digest);
 CREATE INDEX ix_conversation_tombstone_message ON conversation_tombstone (message);
 
 CREATE TABLE conversation_turn (
@@ -47,6 +50,7 @@ CREATE TABLE conversation_turn (
     reply TEXT,
     submission TEXT,
     resend_at INTEGER,
+    interrupted INTEGER NOT NULL DEFAULT 0,
     PRIMARY KEY (conversation_id, number)
 );
 CREATE UNIQUE INDEX ix_conversation_turn_message_id ON conversation_turn (message_id, conversation_id);
