@@ -22,7 +22,7 @@ public sealed class ConversationContext
     private readonly string? storedState;
 
     /// <summary>Gives a withheld message its text, once the agent has said how.</summary>
-    private Func<ChatMessage, ChatMessage> withText = message => message;
+    private Func<ChatMessage, ChatMessage>? withText;
 
     internal ConversationContext(TurnStart start, EffectSession session)
     {
@@ -41,7 +41,7 @@ public sealed class ConversationContext
         Notes = new ConversationNotes(start.Parts, responses);
         responses.History = () => history.IsValueCreated ? history.Value.Loaded.Select(mark => mark.Message) : [];
         responses.State = storedState;
-        responses.ActsSince = id => storedState?.Contains(id, StringComparison.Ordinal) is true ? Notes.LatestActs().Select(withText) : [];
+        responses.ActsSince = id => storedState?.Contains(id, StringComparison.Ordinal) is true ? Notes.LatestActs().Select(ForModel) : [];
         session.UnansweredCalls = new();
         session.TurnMessage = () => Prompt ?? (history.IsValueCreated ? history.Value.AddedUserText() : null);
         session.Scheduler.WatchMessages = fromStart =>
@@ -78,7 +78,7 @@ public sealed class ConversationContext
     public void IncludeInterrupted<TInput>(Func<TInput, string> textOf)
     {
         ArgumentNullException.ThrowIfNull(textOf);
-        withText = message => InterruptedMessages.IsWithheld(message) ? InterruptedMessages.WithText(message, textOf) : message;
+        withText = message => InterruptedMessages.WithText(message, textOf);
         foreach (var (index, message) in History.Index().Where(one => InterruptedMessages.IsWithheld(one.Item)).ToList())
         {
             History[index] = withText(message);
@@ -134,6 +134,22 @@ public sealed class ConversationContext
         return changes is { Added: null, State: null } ? null
             : ConversationRules.ProblemWith(start, changes) is { } problem ? throw new PermanentFailure(problem, ReasonCode.ContractInvalid)
             : changes;
+    }
+
+    /// <summary>Prepares a message for a call that continues a stored response, and so bypasses <see cref="History"/>.</summary>
+    private ChatMessage ForModel(ChatMessage message)
+    {
+        if (!InterruptedMessages.IsWithheld(message))
+        {
+            return message;
+        }
+
+        if (withText is null)
+        {
+            session.Warn(InterruptedMessages.Warning);
+        }
+
+        return withText?.Invoke(message) ?? message;
     }
 
     private (string? Added, bool Replaces) Write(TurnMessages messages)

@@ -74,9 +74,23 @@ internal sealed class Dialog(Way way, IChatClient model) : IAIAgentFactory
     }
 
     /// <summary>Adds what a host stores of a turn that has refunded and was then cancelled.</summary>
-    public void AddCancelledTurn(string message)
+    public void AddCancelledTurn(string message) =>
+        Add(ActMessages.Write(Guid.NewGuid(), message, [new TurnAct("refund", null, TurnAct.Done)], "was cancelled"));
+
+    /// <summary>Adds what a host stores of a turn that was interrupted before it had started.</summary>
+    public void AddInterruptedTurn(string prompt) =>
+        Add(
+            ActMessages.Write(
+                Guid.NewGuid(),
+                ActMessages.Withheld,
+                [],
+                "was interrupted",
+                WholeJson.Of(new AIAgentRequest { Prompt = prompt })
+            )
+        );
+
+    private void Add(string part)
     {
-        var part = ActMessages.Write(Guid.NewGuid(), message, [new TurnAct("refund", null, TurnAct.Done)], "was cancelled");
         Context.TurnStart = Context.TurnStart! with { Parts = [.. Context.TurnStart!.Parts, part] };
         Context.UseHistory(Context.SessionIfAny);
     }
