@@ -104,7 +104,8 @@ internal sealed record RecordingFile(string Format, int Version, string Checksum
         && (
             (IEnumerable<object?>)
                 [.. step.Questions, .. step.Records, .. step.Children, .. step.Journal, .. step.Conversation?.History ?? []]
-        ).All(item => item is not null);
+        ).All(item => item is not null)
+        && (step.Compensation?.Execution is not { } execution || IsWhole(execution));
 
     private static string ChecksumOf(JsonElement run) => Convert.ToHexStringLower(SHA256.HashData(CanonicalJson.Of(run)));
 }

@@ -12,6 +12,9 @@ internal sealed record RecordingFolder(string Format, IReadOnlyList<Guid> Runs, 
 
     public static readonly JsonSerializerOptions Indented = new(RecordingFile.Json) { WriteIndented = true };
 
+    /// <summary>The ballots whose voting has not ended. Exports of release 0.4 have none.</summary>
+    public IReadOnlyList<BallotRecording> Ballots { get; init; } = [];
+
     public static string ManifestIn(string folder) => Path.Combine(folder, "coordination-export.json");
 
     public static string FileOf(string folder, Guid runId) => Path.Combine(folder, $"replay-{runId}.json");
@@ -37,3 +40,6 @@ internal sealed record RecordingFolder(string Format, IReadOnlyList<Guid> Runs, 
 
 /// <summary>A run that a <see cref="RecordingFolder"/> lacks.</summary>
 internal sealed record SkippedRun(Guid RunId, string Cause);
+
+/// <summary>An open ballot, and the voters that it may still ask. Votes are sealed, so it does not say who has voted.</summary>
+internal sealed record BallotRecording(Guid BallotId, IReadOnlyList<string> Voters, Guid? RunId = null, string? StepId = null);

@@ -50,7 +50,11 @@ internal sealed record StepRecording(string Id, string AgentType, string Status)
 }
 
 /// <summary>The compensation of a step. Without an input of its own, it gets the step's.</summary>
-internal sealed record CompensationRecording(string AgentType, string? Contract = null, string? Input = null);
+internal sealed record CompensationRecording(string AgentType, string? Contract = null, string? Input = null)
+{
+    /// <summary>What the compensation has done so far, in the form of a step. Null unless it is under way, and in exports of release 0.4.</summary>
+    public StepRecording? Execution { get; init; }
+}
 
 /// <summary>The members of a pending step's input that are known, as a JSON object, and the sources of the others.</summary>
 internal sealed record WiringRecording(string Known, IReadOnlyDictionary<string, string> InputFrom);

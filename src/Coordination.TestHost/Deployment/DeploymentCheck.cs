@@ -9,12 +9,13 @@ public static class DeploymentCheck
     private static readonly string[] Limits =
     [
         "Agents' code ran. Models and the factory's HTTP clients refused, but any other call outside the context was really made.",
-        "The code inside effects, votes in open ballots, and runs that were not accepted yet were not checked.",
+        "The code of effects, tools and voters, ballots that were not opened yet, and runs that were not accepted yet were not checked.",
     ];
 
     /// <summary>
-    /// Replays the exported steps with the build's agents, and reads the inputs of pending steps and possible compensations. It starts no host and makes no
-    /// journaled call. Models and the factory's HTTP clients refuse, but <b>any other call outside the context is really made</b>.
+    /// Replays the exported steps and compensations with the build's agents, reads the inputs of those that have not begun, and looks for the voters of open
+    /// ballots. It starts no host and makes no journaled call.
+    /// Models and the factory's HTTP clients refuse, but <b>any other call outside the context is really made</b>.
     /// </summary>
     /// <param name="folder">What <c>coordination runs export --unfinished</c> has written.</param>
     /// <param name="configure">Registers the agents and their dependencies, as the worker does.</param>
@@ -42,6 +43,13 @@ public static class DeploymentCheck
             async (i, token) => steps[i] = await new RunCheck(predictor, ExportFolder.ReadRun(folder, manifest.Runs[i])).StepsAsync(token)
         );
         var skipped = manifest.Skipped.Select(run => new CheckedStep(run.RunId, "", "", new(StepOutcome.NotChecked, run.Cause)));
-        return new DeploymentReport([.. steps.SelectMany(ofRun => ofRun), .. skipped], [.. clients.Warnings, .. Limits]);
+        var voters =
+            from ballot in manifest.Ballots
+            from voter in ballot.Voters
+            select new CheckedStep(ballot.RunId ?? Guid.Empty, ballot.StepId ?? "", voter, predictor.Voter(voter))
+            {
+                BallotId = ballot.BallotId,
+            };
+        return new DeploymentReport([.. steps.SelectMany(ofRun => ofRun), .. voters, .. skipped], [.. clients.Warnings, .. Limits]);
     }
 }

@@ -10,7 +10,7 @@ public sealed class DeploymentReport
 
     internal DeploymentReport(IReadOnlyList<CheckedStep> steps, IReadOnlyList<string> warnings) => (Steps, Warnings) = (steps, warnings);
 
-    /// <summary>Every step that has not ended, and every possible compensation.</summary>
+    /// <summary>Every step that has not ended, every possible compensation, and every voter of an open ballot.</summary>
     public IReadOnlyList<CheckedStep> Steps { get; }
 
     /// <summary>The limits of this check that concern no single step.</summary>

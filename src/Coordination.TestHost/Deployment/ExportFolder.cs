@@ -17,7 +17,7 @@ internal static class ExportFolder
                 ? throw new InvalidDataException(
                     $"The export in '{folder}' has an unknown format. Update the package Coordination.TestHost."
                 )
-            : manifest.Runs.Count + manifest.Skipped.Count == 0
+            : manifest.Runs.Count + manifest.Skipped.Count + manifest.Ballots.Count == 0
                 ? throw new InvalidDataException(
                     $"The export in '{folder}' has no runs, so nothing was checked. Verify its database and agent type."
                 )

@@ -30,7 +30,8 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
                 && (isOpen || Is(step, StepStatus.Done, StepStatus.Compensating, StepStatus.CompensationWait))
             )
             {
-                steps.Add(new CheckedStep(run.RunId, step.Id, undo.AgentType, Compensation(step, undo)) { IsCompensation = true });
+                var prediction = await CompensationAsync(step, undo, cancellationToken);
+                steps.Add(new CheckedStep(run.RunId, step.Id, undo.AgentType, prediction) { IsCompensation = true });
             }
         }
 
@@ -77,12 +78,13 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
     {
         if (step.IsAgreed && !Is(step, StepStatus.Pending))
         {
-            return new(StepOutcome.NotChecked, "Several agents execute it in a ballot, whose votes the export lacks.");
+            // Its agents have completed their own steps, and the host completes this one with their ballot's choice.
+            return new(StepOutcome.Resumes);
         }
 
         if (step.Journal.Count > 0 || step.Questions.Count > 0 || step is { Attempt: > 0, Unavailable: not null })
         {
-            return await ReplayAsync(step, cancellationToken);
+            return await ReplayAsync(step, compensated: null, cancellationToken);
         }
 
         if (step.Wiring is { } wiring && new PendingInput(predictor, run).FaultOf(step, wiring) is { } fault)
@@ -95,11 +97,11 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
             : predictor.Lacking(step.AgentType, $"contract {step.Contract}");
     }
 
-    private async Task<Prediction> ReplayAsync(StepRecording step, CancellationToken cancellationToken)
+    private async Task<Prediction> ReplayAsync(StepRecording step, StepRecording? compensated, CancellationToken cancellationToken)
     {
         var unread = new UnreadMembers();
         unread.Watch();
-        var prediction = await predictor.ReplayAsync(run, step, cancellationToken);
+        var prediction = await predictor.ReplayAsync(run, step, compensated, cancellationToken);
         return
             prediction.Outcome is StepOutcome.Resumes or StepOutcome.AsksModelAgain or StepOutcome.AsksPersonAgain
             && unread.Describe(OwnResults(step)) is { } lost
@@ -126,7 +128,7 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
         ];
     }
 
-    private Prediction Compensation(StepRecording step, CompensationRecording undo)
+    private async Task<Prediction> CompensationAsync(StepRecording step, CompensationRecording undo, CancellationToken cancellationToken)
     {
         if (predictor.VersionsFor(undo.AgentType, undo.Contract, compensates: true) is not [var first, ..] versions)
         {
@@ -156,8 +158,19 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
             return new(StepOutcome.Diverges, lost);
         }
 
-        return found.Outcome == StepOutcome.CanStart && Is(step, StepStatus.Compensating, StepStatus.CompensationWait)
-            ? new(StepOutcome.NotChecked, "The compensation is under way, and the export lacks its journal.")
-            : found;
+        if (found.Outcome != StepOutcome.CanStart || !Is(step, StepStatus.Compensating, StepStatus.CompensationWait))
+        {
+            return found;
+        }
+
+        return undo.Execution switch
+        {
+            null => new(
+                StepOutcome.NotChecked,
+                "The compensation is under way, and the export lacks its journal. Export with release 0.5 or later."
+            ),
+            { Journal.Count: 0 } => found,
+            var execution => await ReplayAsync(execution, compensated: step, cancellationToken),
+        };
     }
 }

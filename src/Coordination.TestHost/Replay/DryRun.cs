@@ -24,9 +24,10 @@ internal sealed class DryRun : AgentContext, IStepCommands
     /// <param name="agent">The version that executes the step.</param>
     /// <param name="run">The step's run.</param>
     /// <param name="step">The step.</param>
+    /// <param name="compensated">If <paramref name="step"/> is the execution of a compensation, the step that it compensates.</param>
     /// <param name="explains">Lets a differing call pass the hold, so that <see cref="Course"/> can compare its arguments.</param>
     [SetsRequiredMembers]
-    public DryRun(AgentRegistration agent, RunRecording run, StepRecording step, bool explains)
+    public DryRun(AgentRegistration agent, RunRecording run, StepRecording step, StepRecording? compensated, bool explains)
     {
         (this.agent, this.step) = (agent, step);
         Records = [.. step.Journal.Select(line => line.ToRecord(run.RunId, step.Id, line.Definition ?? agent.Definition))];
@@ -57,15 +58,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
 
         settings = new SessionSettings
         {
-            Command = new ExecuteCommand
-            {
-                RunId = run.RunId,
-                StepId = step.Id,
-                Attempt = step.Attempt,
-                AgentType = step.AgentType,
-                Input = JsonElement.Parse(step.Input!),
-                TimeoutMs = 0,
-            },
+            Command = CommandOf(run, step, compensated),
             AgentType = step.AgentType,
             Tenant = run.Tenant,
             Definition = agent.Definition,
@@ -101,6 +94,9 @@ internal sealed class DryRun : AgentContext, IStepCommands
 
     /// <summary>Why the execution says nothing about the step; null if it does.</summary>
     public string? Obstacle { get; private set; }
+
+    /// <summary>The tool of a call inside which the step has stopped. Its function may act outside the journal, so it is not executed.</summary>
+    public string? UnfinishedCall { get; private set; }
 
     internal override EffectSession? SessionIfAny => session;
 
@@ -180,6 +176,28 @@ internal sealed class DryRun : AgentContext, IStepCommands
         return end.Status == "completed" ? end : throw new RunFailure(name, end);
     }
 
+    private static StepCommand CommandOf(RunRecording run, StepRecording step, StepRecording? compensated) =>
+        compensated is null
+            ? new ExecuteCommand
+            {
+                RunId = run.RunId,
+                StepId = step.Id,
+                Attempt = step.Attempt,
+                AgentType = step.AgentType,
+                Input = JsonElement.Parse(step.Input!),
+                TimeoutMs = 0,
+            }
+            : new CompensateCommand
+            {
+                RunId = run.RunId,
+                StepId = step.Id,
+                Attempt = step.Attempt,
+                AgentType = step.AgentType,
+                Input = JsonElement.Parse(step.Input!),
+                Output = compensated.Output is { } output ? JsonElement.Parse(output) : null,
+                TimeoutMs = 0,
+            };
+
     private static IEnumerable<string> Divergences(IEnumerable<JournalRecord> records) =>
         records
             .Where(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.DivergenceTool })
@@ -204,7 +222,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
         CurrentStep.Value = new StepCaller(RunId, StepId, AgentType, cause) { MessageId = session.MessageId, History = this };
         try
         {
-            Output = await RunAsync(() => agent.Adapter.ExecuteAsync(services!, ((ExecuteCommand)settings.Command).Input, this, stop));
+            Output = await RunAsync(() => CallAgentAsync(stop));
             Error = session.Failures.Concealed;
         }
         catch (Exception error)
@@ -213,13 +231,24 @@ internal sealed class DryRun : AgentContext, IStepCommands
         }
     }
 
+    private async Task<JsonElement> CallAgentAsync(CancellationToken stop)
+    {
+        if (settings.Command is not CompensateCommand undo)
+        {
+            return await agent.Adapter.ExecuteAsync(services!, ((ExecuteCommand)settings.Command).Input, this, stop);
+        }
+
+        await agent.Adapter.CompensateAsync(services!, undo.Input, undo.Output ?? default, this, stop);
+        return default;
+    }
+
     private SuspendSignal Unmade(string? key)
     {
         lock (session.Scheduler.Gate)
         {
             if (key is not null && step.Output is null && session.Scheduler.History.InScope(key).Count > 0)
             {
-                Obstacle = $"It stopped inside a call of {session.Find(key)?.Tool}, and the check executes no call.";
+                UnfinishedCall ??= session.Scheduler.History.Find(key)?.Request.Name;
             }
         }
 

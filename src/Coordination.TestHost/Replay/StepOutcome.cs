@@ -6,7 +6,7 @@ public enum StepOutcome
     /// <summary>The replay makes every recorded call again, and goes on where the step stopped.</summary>
     Resumes,
 
-    /// <summary>The step or its compensation has not begun, and the agent can read its input.</summary>
+    /// <summary>The step or its compensation has not begun, and the agent can read its input; or the build has the voter.</summary>
     CanStart,
 
     /// <summary>The input depends on steps that have not completed. Its wiring and its known members fit the build's types.</summary>
@@ -27,10 +27,10 @@ public enum StepOutcome
     /// <summary>The build lacks the step's contract or definition, so the step waits for a worker that has it.</summary>
     NeedsOldWorker,
 
-    /// <summary>The agent cannot read the input, cannot compensate, or throws.</summary>
+    /// <summary>The agent cannot read the input, cannot compensate or vote, or throws.</summary>
     Fails,
 
-    /// <summary>The build has no agent of the step's type, which another program may serve.</summary>
+    /// <summary>The build has no agent of the step's type or no such voter, which another program may serve.</summary>
     UnknownAgent,
 
     /// <summary>The check cannot tell. The step's detail says why.</summary>

@@ -30,10 +30,25 @@ internal sealed class StepPredictor(IServiceProvider services)
             ? new(StepOutcome.NeedsOldWorker, $"This build lacks the {what}.")
             : new(StepOutcome.UnknownAgent, $"This build has no agent of type '{agentType}'.");
 
+    /// <summary>The prediction for a voter that an open ballot may still ask.</summary>
+    public Prediction Voter(string name) =>
+        !agents.Contains(name) ? new(StepOutcome.UnknownAgent, $"This build has no voter '{name}'.")
+        : agents[name].Any(version => version.Votes) ? new(StepOutcome.CanStart)
+        : new(StepOutcome.Fails, $"{agents[name].First().Class.Name} does not implement IVoter.");
+
     /// <summary>Replays a step that has started. The output of a completed step is compared too.</summary>
-    public async Task<Prediction> ReplayAsync(RunRecording run, StepRecording step, CancellationToken cancellationToken)
+    /// <param name="run">The step's run.</param>
+    /// <param name="step">The step, or the execution of a compensation.</param>
+    /// <param name="compensated">For a compensation, the step that it compensates.</param>
+    /// <param name="cancellationToken">Cancels the replay.</param>
+    public async Task<Prediction> ReplayAsync(
+        RunRecording run,
+        StepRecording step,
+        StepRecording? compensated,
+        CancellationToken cancellationToken
+    )
     {
-        var versions = VersionsFor(step.AgentType, step.Contract);
+        var versions = VersionsFor(step.AgentType, step.Contract, compensates: compensated is not null);
         var definitions = step.Journal.Select(line => line.Definition).OfType<string>().Distinct(StringComparer.Ordinal).ToList();
         if (versions.Find(version => !definitions.Except(version.Definitions, StringComparer.Ordinal).Any()) is not { } agent)
         {
@@ -46,7 +61,7 @@ internal sealed class StepPredictor(IServiceProvider services)
             return new(StepOutcome.NotChecked, $"It cannot be replayed: {cause}.");
         }
 
-        var dry = new DryRun(agent, run, step, explains: false);
+        var dry = new DryRun(agent, run, step, compensated, explains: false);
         await dry.ExecuteAsync(services, cancellationToken);
         if ((dry.Obstacle ?? dry.Outside.First ?? MissingDependency(dry.Error)) is { } obstacle)
         {
@@ -63,7 +78,7 @@ internal sealed class StepPredictor(IServiceProvider services)
         }
 
         // A held call never starts, so its arguments are known only from an execution that nothing holds.
-        var second = new DryRun(agent, run, step, explains: true);
+        var second = new DryRun(agent, run, step, compensated, explains: true);
         await second.ExecuteAsync(services, cancellationToken);
         return second.Course!.Diverged?.Difference is { } difference && difference.Call.Split('@')[0] == changed.Name.Split('@')[0]
             ? prediction with
@@ -83,10 +98,17 @@ internal sealed class StepPredictor(IServiceProvider services)
             return new(StepOutcome.Held, (isUnreadable ? null : changes.Describe(dry)) ?? hold.Question.Split('\n')[0]);
         }
 
+        if (dry.Error is SuspendSignal { Wait: Wait.Backoff { IsHold: true } retry })
+        {
+            return new(StepOutcome.Held, retry.Cause);
+        }
+
         if (dry.Error is { } error and not (InputRequiredException or SuspendSignal))
         {
             var thrown = $"The agent throws {error.GetType().Name}: {error.Message}";
-            return changes.Missing.Count == 0 && step.Status == RunJson.NameOf(StepStatus.RetryWait)
+            return
+                changes.Missing.Count == 0
+                && (step.Status == RunJson.NameOf(StepStatus.RetryWait) || step.Status == RunJson.NameOf(StepStatus.CompensationWait))
                 ? new(StepOutcome.NotChecked, $"Its last attempt failed, and so does its replay. {thrown}")
                 : new(StepOutcome.Fails, thrown);
         }
@@ -123,7 +145,10 @@ internal sealed class StepPredictor(IServiceProvider services)
 
         return dry.Error is InputRequiredException question && RefusedAnswer(step, question) is { } refusal
             ? new(StepOutcome.AsksPersonAgain, refusal)
-            : new(StepOutcome.Resumes);
+            : new(
+                StepOutcome.Resumes,
+                dry.UnfinishedCall is { } tool ? $"It continues inside a call of {tool}, whose function was not checked." : ""
+            );
     }
 
     /// <summary>Says why the build refuses an answer that the open question invites.</summary>

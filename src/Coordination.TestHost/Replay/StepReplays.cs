@@ -90,7 +90,7 @@ internal sealed class StepReplays(IServiceProvider services, Reads reads, IReadO
     {
         await using var agents = new WatchedAgents(services, watchedAgents);
         var calls = CallWatch.Begin();
-        var found = await new StepPredictor(agents).ReplayAsync(run, step, cancellationToken);
+        var found = await new StepPredictor(agents).ReplayAsync(run, step, compensated: null, cancellationToken);
         return calls.First
             ?? (
                 found.Outcome is >= StepOutcome.AsksModelAgain and <= StepOutcome.Held or StepOutcome.Fails

@@ -128,7 +128,7 @@ internal sealed record Nondeterminism(string Subject, string Description, params
 
         if (settings.Command.Compensating)
         {
-            return new SuspendSignal(new Wait.Backoff(settings.Now() + TimeSpan.FromMinutes(1), text));
+            return new SuspendSignal(new Wait.Backoff(settings.Now() + TimeSpan.FromMinutes(1), text) { IsHold = true });
         }
 
         (string Answer, string Consequence)[] ways =

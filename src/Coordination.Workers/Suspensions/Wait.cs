@@ -43,7 +43,11 @@ internal abstract record Wait(string Reason, string For)
 
     /// <summary>A call may be retried only at a later time.</summary>
     internal sealed record Backoff(DateTimeOffset Until, string Cause)
-        : Timed(WaitReason.Backoff, $"the end of a backoff at {Until:u}: {Cause}", Until);
+        : Timed(WaitReason.Backoff, $"the end of a backoff at {Until:u}: {Cause}", Until)
+    {
+        /// <summary>Whether a compensation is held, because its replay differs.</summary>
+        public bool IsHold { get; init; }
+    }
 
     /// <summary>A backend takes no call now.</summary>
     internal sealed record Backend(DateTimeOffset Until, BackendObstacle Obstacle)

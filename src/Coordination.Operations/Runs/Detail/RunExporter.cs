@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using Coordination.Persistence;
+using Coordination.Sagas.Consensus;
 using Coordination.Sagas.Locks;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
@@ -40,7 +41,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         };
     }
 
-    /// <summary>Writes a file for each of the <see cref="UnfinishedAsync"/> runs, and then the manifest.</summary>
+    /// <summary>Writes a file for each of the <see cref="UnfinishedAsync"/> runs, and then the manifest, which also lists the open ballots.</summary>
     /// <exception cref="Refusal">The agent type is unknown.</exception>
     public async Task<RecordingFolder> ExportUnfinishedAsync(
         string folder,
@@ -53,7 +54,10 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         File.Delete(RecordingFolder.ManifestIn(Directory.CreateDirectory(folder).FullName));
         var (written, skipped) = (new List<Guid>(), new List<SkippedRun>());
         var unfinished = await UnfinishedAsync(agentType, cancellationToken);
-        if (unfinished.Count == 0 && agentType is not null)
+        var ballots = (await OpenBallotsAsync(cancellationToken))
+            .Where(ballot => agentType is null || ballot.Voters.Contains(agentType) || (ballot.RunId is { } id && unfinished.Contains(id)))
+            .ToList();
+        if (unfinished.Count + ballots.Count == 0 && agentType is not null)
             await RequireKnownAsync(agentType, cancellationToken);
         foreach (var runId in unfinished)
         {
@@ -68,9 +72,26 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
                 skipped.Add(new SkippedRun(runId, refusal.Detail ?? refusal.Title));
             }
         }
-        var manifest = new RecordingFolder(RecordingFolder.FormatName, written, skipped);
+        var manifest = new RecordingFolder(RecordingFolder.FormatName, written, skipped) { Ballots = ballots };
         await RecordingFolder.WriteAsync(RecordingFolder.ManifestIn(folder), manifest, cancellationToken);
         return manifest;
+    }
+
+    private async Task<IReadOnlyList<BallotRecording>> OpenBallotsAsync(CancellationToken cancellationToken)
+    {
+        var undecided = await reads.QueryAsync(
+            $"SELECT opening, progress FROM coordination.ballot WHERE status <> 'Decided' ORDER BY opened_at, ballot_id",
+            row => new BallotSaga { Opening = row.Text("opening"), Progress = row.Text("progress") }.Load(),
+            cancellationToken
+        );
+        return
+        [
+            .. from ballot in undecided
+            where ballot.Status == BallotStatus.Voting
+            let opening = ballot.Opening
+            let seats = (ballot.WithArbiter ? [] : opening.Seats).Append(opening.Arbiter).OfType<Seat>()
+            select new BallotRecording(opening.BallotId, [.. seats.Select(seat => seat.Elector.Voter)], opening.RunId, opening.StepId),
+        ];
     }
 
     private async Task RequireKnownAsync(string agentType, CancellationToken cancellationToken)
@@ -86,13 +107,16 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
             );
     }
 
-    /// <summary>Lists the runs that have not ended, and their child runs, which a failure of the parent would compensate even after their end.</summary>
+    /// <summary>Lists the runs that have not ended or still retry a compensation, and their child runs, which a failure of the parent would compensate even after their end.</summary>
     /// <param name="agentType">Keeps only the runs whose plan names this agent type, and their child runs.</param>
     /// <param name="cancellationToken">Cancels the search.</param>
     private async Task<IReadOnlyList<Guid>> UnfinishedAsync(string? agentType, CancellationToken cancellationToken)
     {
         var unfinished = await reads.QueryAsync(
-            $"SELECT run_id FROM coordination.run WHERE status IN ('Running', 'Cancelling', 'Compensating')",
+            $"""
+            SELECT run_id FROM coordination.run
+            WHERE status IN ('Running', 'Cancelling', 'Compensating') OR ending LIKE '%"undoUntil":"%'
+            """,
             row => row.Id("run_id"),
             cancellationToken
         );
@@ -178,6 +202,8 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
                 Input = await ValueAsync(StepInput.Resolve(plan, outputs).Input, "input"),
                 Output = await ValueAsync(step.Output, "output"),
             };
+            if (recording.Compensation is { } open && step.Status is StepStatus.Compensating or StepStatus.CompensationWait)
+                recording = recording with { Compensation = open with { Execution = await ExecutionAsync(open) } };
             if (recording.Input is null && plan.InputFrom is { } sources)
             {
                 var isKnown = sources.ToLookup(source => outputs.ContainsKey(StepInput.Split(source.Value).StepId));
@@ -194,13 +220,28 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
                 Conversation = TurnContract.IsTurn(plan.Contract) ? await ConversationAsync(run.RunId, size, cancellationToken) : null,
                 Questions = QuestionsOf(step, forward),
                 Records = await RecordsAsync(file.Run.Tenant, forward, cancellationToken),
-                Children = await ChildrenAsync(run.RunId, step.Id, completed?.At, size, cancellationToken),
-                Journal = await JournalAsync(run.RunId, step.Id, size, cancellationToken),
+                Children = await ChildrenAsync(run.RunId, step.Id, at => !(at > completed?.At), size, cancellationToken),
+                Journal = await JournalAsync(run.RunId, step.Id, compensating: false, size, cancellationToken),
             };
         }
         catch (BodyFault lost)
         {
             return recording with { Unavailable = $"a stored value is gone ({lost.Message.TrimEnd('.')})" };
+        }
+
+        async Task<StepRecording> ExecutionAsync(CompensationRecording undo)
+        {
+            var startedAt = own.Find(entry => entry.Event == HistoryEvents.StepCompensating)?.At;
+            return new StepRecording(step.Id, undo.AgentType, recording.Status)
+            {
+                Contract = undo.Contract,
+                Attempt = step.Attempt,
+                Input = undo.Input ?? recording.Input,
+                IsLocked = recording.IsLocked,
+                Records = await RecordsAsync(file.Run.Tenant, own, cancellationToken),
+                Children = await ChildrenAsync(run.RunId, step.Id, at => at >= startedAt, size, cancellationToken),
+                Journal = await JournalAsync(run.RunId, step.Id, compensating: true, size, cancellationToken),
+            };
         }
 
         async Task<string?> ValueAsync(JsonElement? value, string name) =>
@@ -251,11 +292,11 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         return records;
     }
 
-    /// <summary>Child runs that started after the step completed belong to its compensation.</summary>
+    /// <summary>A step and its compensation may use the same names, so the start times tell their child runs apart.</summary>
     private async Task<List<ChildRecording>> ChildrenAsync(
         Guid runId,
         string stepId,
-        DateTimeOffset? completedAt,
+        Func<DateTimeOffset, bool> isOwn,
         Size size,
         CancellationToken cancellationToken
     )
@@ -269,7 +310,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
             cancellationToken
         );
         var children = new List<ChildRecording>();
-        foreach (var (id, name, at) in found.Where(child => !(child.At > completedAt)).DistinctBy(child => child.Name))
+        foreach (var (id, name, at) in found.Where(child => isOwn(child.At)).DistinctBy(child => child.Name))
         {
             var plan = JsonSerializer.SerializeToElement((await StateAsync(id, cancellationToken)).Plan, Contracts.ContractJson.Options);
             var end = await runs.GetAsync(id, cancellationToken);
@@ -285,7 +326,13 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         return children;
     }
 
-    private async Task<List<JournalRecording>> JournalAsync(Guid runId, string stepId, Size size, CancellationToken cancellationToken)
+    private async Task<List<JournalRecording>> JournalAsync(
+        Guid runId,
+        string stepId,
+        bool compensating,
+        Size size,
+        CancellationToken cancellationToken
+    )
     {
         var lines = new List<JournalRecording>();
         var (columns, limit) = (Sql.Raw(JournalReader.Columns), Sql.Raw($"{JournalPage}"));
@@ -293,7 +340,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         {
             Sql query = $"""
                 SELECT {columns} FROM coordination.effect_journal
-                WHERE run_id = {runId} AND step_id = {stepId} AND NOT compensating AND seq > {after} ORDER BY seq LIMIT {limit}
+                WHERE run_id = {runId} AND step_id = {stepId} AND compensating = {compensating} AND seq > {after} ORDER BY seq LIMIT {limit}
                 """;
             var page = await reads.QueryAsync(query.For(reads.Dialect), journal.Read, cancellationToken);
             foreach (var record in page)
