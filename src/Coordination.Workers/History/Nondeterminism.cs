@@ -55,6 +55,14 @@ internal sealed record Nondeterminism(string Subject, string Description, params
             Redacted = Mismatch(Redact(expected), actual is null ? null : Redact(actual), ending, [.. required.Select(Redact)]).Description,
         };
 
+    /// <summary>Adds the likely cause for a step whose flows may have got each other's values.</summary>
+    public Nondeterminism OfUnnamedBranches()
+    {
+        const string Cause =
+            " If parallel branches take times, ids or random numbers, they may have got each other's: begin each with context.Branch(name).";
+        return this with { Description = Description + Cause, Redacted = Redacted + Cause };
+    }
+
     private static Request Redact(Request request) => request with { Arguments = null };
 
     private static Nondeterminism Described(

@@ -66,6 +66,13 @@ internal class RequestMatcher
 
     public bool HasUnmatched => unmatched.Count > 0;
 
+    /// <summary>Whether equal requests for values have one position and follow unrecorded awaits, so that only their order of arrival tells them apart.</summary>
+    public bool HasRacingValues =>
+        recorded
+            .Where(state => state.Request is { Kind: RequestKind.Value, LagMs: > 0 })
+            .CountBy(state => (state.Request.After, state.Request.Identity))
+            .Any(equal => equal.Value > 1);
+
     /// <summary>Set once the history cannot tell whether a request repeats a skipped one: the checkpoint's name, and the skipped request.</summary>
     public (string Checkpoint, Request Request)? Ambiguity { get; private set; }
 

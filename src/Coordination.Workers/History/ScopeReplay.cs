@@ -263,7 +263,7 @@ internal class ScopeReplay
             var difference = DifferenceOf(step.History.Find(actual?.Replaces ?? 0)?.Request ?? first, actual, ending, required);
             if (Holds(wasHeld: held.Count > 0) && !IsAccepted(difference))
             {
-                return difference;
+                return held.Count == 0 && Matcher.HasRacingValues ? difference.OfUnnamedBranches() : difference;
             }
 
             step.Settings.ReportDivergence(difference.Summary);
