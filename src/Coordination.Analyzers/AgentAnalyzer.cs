@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Globalization;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 using Microsoft.CodeAnalysis.Operations;
@@ -15,20 +17,24 @@ public sealed class AgentAnalyzer : DiagnosticAnalyzer
             Rules.DirectModelCall,
             Rules.WriteOutsideEffect,
             Rules.CertainFailure,
-            Rules.UndeclaredFailure
+            Rules.UndeclaredFailure,
+            Rules.IndirectMistake,
+            Rules.SideEffectInFinally,
+            Rules.UnnamedBranch
         );
 
     public override void Initialize(AnalysisContext context)
     {
         context.EnableConcurrentExecution();
         context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
-        context.RegisterOperationAction(at => Report(at, InStep(at)), OperationKind.MethodBody);
+        context.RegisterOperationAction(at => Report(at.ReportDiagnostic, InStep(at)), OperationKind.MethodBody);
+        context.RegisterSymbolStartAction(CollectMembers, SymbolKind.NamedType);
         context.RegisterOperationAction(
-            at => Report(at, AgentRegistrations.Check((IInvocationOperation)at.Operation, at.Compilation)),
+            at => Report(at.ReportDiagnostic, AgentRegistrations.Check((IInvocationOperation)at.Operation, at.Compilation)),
             OperationKind.Invocation
         );
         context.RegisterOperationAction(
-            at => Report(at, StepOutputs.Check((IPropertyReferenceOperation)at.Operation)),
+            at => Report(at.ReportDiagnostic, StepOutputs.Check((IPropertyReferenceOperation)at.Operation)),
             OperationKind.PropertyReference
         );
     }
@@ -37,27 +43,59 @@ public sealed class AgentAnalyzer : DiagnosticAnalyzer
     {
         if (at.ContainingSymbol is IMethodSymbol method && StepBody.IsStep(method))
         {
-            var body = new StepBody(at.Operation);
-            foreach (
-                var diagnostic in UnrecordedValues
-                    .Check(body)
-                    .Concat(UnjournaledCalls.Check(body))
-                    .Concat(CaughtFailures.Check(method, at.Operation))
-            )
+            foreach (var diagnostic in Bypasses(new StepBody(at.Operation)).Concat(CaughtFailures.Check(method, at.Operation)))
             {
                 yield return diagnostic;
             }
         }
     }
 
+    private static void CollectMembers(SymbolStartAnalysisContext type)
+    {
+        if (!((INamedTypeSymbol)type.Symbol).AllInterfaces.Any(one => one.IsIn("Coordination.Workers")))
+        {
+            return;
+        }
+
+        var members = new ConcurrentQueue<(IMethodSymbol, IOperation)>();
+        type.RegisterOperationBlockAction(at =>
+        {
+            if (
+                at.OwningSymbol is IMethodSymbol method
+                && SymbolEqualityComparer.Default.Equals(method.ContainingType, type.Symbol)
+                && at.OperationBlocks.OfType<IBlockOperation>().FirstOrDefault() is { } body
+            )
+            {
+                members.Enqueue((method, body));
+            }
+        });
+        type.RegisterSymbolEndAction(at => Report(at.ReportDiagnostic, InClass([.. members])));
+    }
+
+    private static IEnumerable<Diagnostic> InClass(IReadOnlyList<(IMethodSymbol, IOperation)> members)
+    {
+        var code = new ReplayedCode(members);
+        var direct = code.Steps.SelectMany(step => Bypasses(new StepBody(step.Body))).ToList();
+        var indirect =
+            from found in Bypasses(code)
+            where !direct.Exists(other => other.Location == found.Location)
+            select Diagnostic.Create(Rules.IndirectMistake, found.Location, found.GetMessage(CultureInfo.InvariantCulture));
+        foreach (var diagnostic in indirect.Concat(FinallyBlocks.Check(code)).Concat(UnnamedBranches.Check(code)))
+        {
+            yield return diagnostic;
+        }
+    }
+
+    private static IEnumerable<Diagnostic> Bypasses(StepBody body) => UnrecordedValues.Check(body).Concat(UnjournaledCalls.Check(body));
+
     /// <summary>Runs a rule, which is an iterator.</summary>
-    private static void Report(OperationAnalysisContext at, IEnumerable<Diagnostic> rule)
+    private static void Report(Action<Diagnostic> report, IEnumerable<Diagnostic> rule)
     {
         try
         {
             foreach (var diagnostic in rule)
             {
-                at.ReportDiagnostic(diagnostic);
+                report(diagnostic);
             }
         }
         catch (Exception error) when (error is not OperationCanceledException)

@@ -51,4 +51,32 @@ internal static class Rules
         DiagnosticSeverity.Info,
         isEnabledByDefault: true
     );
+
+    /// <summary>Has its own id, because programs of release 0.4 may treat the findings of the first three rules as errors.</summary>
+    public static readonly DiagnosticDescriptor IndirectMistake = new(
+        "COORD006",
+        "A lambda, a helper or a built client bypasses the journal",
+        "{0}",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor SideEffectInFinally = new(
+        "COORD007",
+        "A side effect is in a finally block",
+        "This call of {0} in a finally block {1}. Make it an effect after the try block, and also in ICleanUpAgent.CleanUpAsync, which runs if the step does not complete.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor UnnamedBranch = new(
+        "COORD008",
+        "A parallel branch has no name",
+        "A replay may give this call of {0} the result of another branch, and then holds the step. Begin the branch with 'using var branch = context.Branch(item.Id)'.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
 }

@@ -4,7 +4,7 @@ using Microsoft.CodeAnalysis.Operations;
 namespace Coordination.Analyzers;
 
 /// <summary>The body of a method that a worker calls, and calls again in each replay.</summary>
-internal sealed class StepBody
+internal class StepBody
 {
     public const string Context = "Coordination.Workers.AgentContext";
 
@@ -12,9 +12,12 @@ internal sealed class StepBody
     private readonly HashSet<ISymbol> reassigned = new(SymbolEqualityComparer.Default);
 
     public StepBody(IOperation body)
+        : this([body]) => Calls = [.. OwnOperations(body).OfType<IInvocationOperation>()];
+
+    /// <param name="bodies">The code whose variables can be followed.</param>
+    protected StepBody(IEnumerable<IOperation> bodies)
     {
-        Calls = [.. Walk(body, operation => operation.ChildOperations).OfType<IInvocationOperation>()];
-        foreach (var operation in body.Descendants())
+        foreach (var operation in bodies.SelectMany(body => body.Descendants()))
         {
             if (operation is IVariableDeclaratorOperation { Initializer.Value: { } value } declarator)
             {
@@ -27,8 +30,11 @@ internal sealed class StepBody
         }
     }
 
-    /// <summary>The calls outside lambdas and local functions, which may be the call of an effect.</summary>
-    public IReadOnlyList<IInvocationOperation> Calls { get; }
+    /// <summary>The calls that a replay makes again.</summary>
+    public IReadOnlyList<IInvocationOperation> Calls { get; protected set; } = [];
+
+    /// <summary>The operations of a body, without those of its lambdas and local functions.</summary>
+    public static IEnumerable<IOperation> OwnOperations(IOperation body) => Walk([body], operation => operation.ChildOperations);
 
     /// <summary>Whether the method implements an agent's or a voter's interface. An effect may call any other method.</summary>
     public static bool IsStep(IMethodSymbol method) =>
@@ -38,28 +44,39 @@ internal sealed class StepBody
                 one.FullName()
                     is "Coordination.Workers.IAgent"
                         or "Coordination.Workers.ICompensatingAgent"
+                        or "Coordination.Workers.ICleanUpAgent"
                         or "Coordination.Workers.IVoter"
             )
             .SelectMany(one => one.GetMembers())
             .Any(member => IsOrOverrides(method, method.ContainingType.FindImplementationForInterfaceMember(member)));
 
     /// <summary>The operations that a value is computed from, also through locals that are assigned once, and what was added to them. The context's results are recorded, so it stops there.</summary>
-    public IEnumerable<IOperation> SourcesOf(IOperation value) =>
-        Walk(
-            value,
-            operation =>
-                operation switch
-                {
-                    ILocalReferenceOperation when InitializerOf(operation) is { } initializer => [initializer, .. AddedBefore(operation)],
-                    IInvocationOperation call when call.Receiver()?.Type.IsA(Context) == true => [],
-                    IPropertyReferenceOperation { Property.Name: "Count" } => [],
-                    _ => operation.ChildOperations.ToList(),
-                }
-        );
+    public virtual IEnumerable<IOperation> SourcesOf(IOperation value) => Walk([value], InputsOf);
 
     /// <summary>Whether the value is one that the agent got when it was constructed.</summary>
-    public bool IsInjected(IOperation value) =>
-        Walk(value, operation => InitializerOf(operation) is { } initializer ? [initializer.Unconverted()] : []).LastOrDefault() switch
+    public bool IsInjected(IOperation value) => Walk([value], OriginsOf).Any(IsDependency);
+
+    /// <summary>Returns the injected client around which the value was built; null if there is none.</summary>
+    public virtual IOperation? BuiltAround(IOperation client) => null;
+
+    /// <summary>The operations whose value this one has.</summary>
+    protected virtual IEnumerable<IOperation> OriginsOf(IOperation operation) =>
+        InitializerOf(operation) is { } initializer ? [initializer.Unconverted()] : [];
+
+    /// <summary>The operations from which this one is directly computed.</summary>
+    protected IEnumerable<IOperation> InputsOf(IOperation operation) =>
+        operation switch
+        {
+            ILocalReferenceOperation when InitializerOf(operation) is { } initializer => [initializer, .. AddedBefore(operation)],
+            IInvocationOperation call when call.IsOnContext() => [],
+            IPropertyReferenceOperation { Property.Name: "Count" } => [],
+            _ => operation.ChildOperations.ToList(),
+        };
+
+    protected bool IsReassigned(ISymbol variable) => reassigned.Contains(variable);
+
+    private bool IsDependency(IOperation value) =>
+        value switch
         {
             IParameterReferenceOperation { Parameter: { ContainingSymbol: IMethodSymbol { MethodKind: MethodKind.Constructor } } given } =>
                 !reassigned.Contains(given),
@@ -94,9 +111,9 @@ internal sealed class StepBody
             : null;
 
     /// <summary>Visits each operation once. It does not recurse, because a long expression could overflow the compiler's stack.</summary>
-    private static IEnumerable<IOperation> Walk(IOperation first, Func<IOperation, IEnumerable<IOperation>> next)
+    public static IEnumerable<IOperation> Walk(IEnumerable<IOperation> first, Func<IOperation, IEnumerable<IOperation>> next)
     {
-        var (seen, open) = (new HashSet<IOperation>(), new Queue<IOperation>([first]));
+        var (seen, open) = (new HashSet<IOperation>(), new Queue<IOperation>(first));
         while (open.Count > 0)
         {
             var operation = open.Dequeue();

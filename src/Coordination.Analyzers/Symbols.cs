@@ -19,6 +19,15 @@ internal static class Symbols
             call.TargetMethod.IsExtensionMethod ? call.Arguments.FirstOrDefault(one => one.Parameter?.Ordinal == 0)?.Value : call.Instance
         )?.Unconverted();
 
+    public static bool IsOnContext(this IInvocationOperation call) => call.Receiver()?.Type.IsA(StepBody.Context) == true;
+
+    /// <summary>Whether the operation or a part of it is the agent's context.</summary>
+    public static bool UsesContext(this IOperation operation) =>
+        operation.DescendantsAndSelf().Any(part => part.Type.IsA(StepBody.Context));
+
+    /// <summary>Whether a type is declared in the namespace or below it.</summary>
+    public static bool IsIn(this ITypeSymbol? type, string name) => type.FullName().StartsWith($"{name}.", StringComparison.Ordinal);
+
     public static IOperation Unconverted(this IOperation value)
     {
         while (value is IConversionOperation { OperatorMethod: null } conversion)

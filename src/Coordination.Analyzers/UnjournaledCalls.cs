@@ -17,6 +17,10 @@ internal static class UnjournaledCalls
             {
                 yield return Diagnostic.Create(Rules.DirectModelCall, call.Syntax.GetLocation(), client.Syntax, call.TargetMethod.Name);
             }
+            else if (AsksModel(call) && call.Receiver() is { } built && body.BuiltAround(built) is { } inner)
+            {
+                yield return Diagnostic.Create(Rules.DirectModelCall, call.Syntax.GetLocation(), inner.Syntax, "AsBuilder()");
+            }
             else if (RemedyFor(call, body) is { } remedy)
             {
                 yield return Diagnostic.Create(Rules.WriteOutsideEffect, call.Syntax.GetLocation(), call.TargetMethod.Name, remedy);
@@ -26,6 +30,8 @@ internal static class UnjournaledCalls
 
     public static bool AsksModel(IInvocationOperation call) =>
         call.TargetMethod.Name is "GetResponseAsync" or "GetStreamingResponseAsync" && IsOn(call, "Microsoft.Extensions.AI.IChatClient");
+
+    public static bool IsWrite(IInvocationOperation call, StepBody body) => RemedyFor(call, body) is not null;
 
     private static string? RemedyFor(IInvocationOperation call, StepBody body) =>
         call.TargetMethod.Name switch

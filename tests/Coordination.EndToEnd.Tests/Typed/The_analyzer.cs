@@ -1,4 +1,5 @@
 using Coordination.Analyzers;
+using Coordination.Testing;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Diagnostics;
@@ -113,9 +114,105 @@ public sealed class The_analyzer
     public async Task Examines_only_the_methods_that_a_worker_calls(string method, int reports) =>
         (await DiagnosticsOfAsync("", method + """{ new HttpClient().DeleteAsync("/"); return null!; } }""")).Count.ShouldBe(reports);
 
-    private static async Task ShouldReportAsync(string code, string rule, string remedy)
+    [Theory]
+    [InlineData("""await Task.WhenAll(new[] { "a" }.Select(text => model.GetResponseAsync(text)));""", "", "context.Model(model)")]
+    [InlineData("""await context.WithTimeoutAsync("t", TimeSpan.Zero, t => http.DeleteAsync("/", t));""", "", "context.Effect")]
+    [InlineData("""await Save(); await Save(); Task Save() => db.SaveChangesAsync();""", "", "context.Transaction")]
+    [InlineData(
+        """Func<Task> send = () => bus.Publish(input); await Twice(send);""",
+        "async Task Twice(Func<Task> f) { await f(); await f(); }",
+        "context.Emit"
+    )]
+    [InlineData(
+        """context.AskPerson<int>("a", Stamp("x"));""",
+        """string Stamp<T>(T text) => $"{text} {Today}"; DateTime Today => DateTime.Today;""",
+        "context.Now()"
+    )]
+    [InlineData(
+        """Ask(context, Guid.NewGuid());""",
+        """static void Ask(AgentContext c, Guid id) { c.AskPerson<int>("a", $"{id}"); Ask(c, id); }""",
+        "context.NewId()"
+    )]
+    [InlineData("""await context.Read("r", new[] { 1 }.Select(_ => Guid.NewGuid()), _ => Task.FromResult(1));""", "", "context.NewId()")]
+    [InlineData("""await Ask(kept);""", """static Task Ask(IChatClient chat) => chat.GetResponseAsync("a");""", "context.Model(chat)")]
+    [InlineData(
+        """var chat = model.AsBuilder().UseFunctionInvocation().Build(); await chat.GetResponseAsync("a");""",
+        "",
+        "context.Model(model).AsBuilder()"
+    )]
+    [InlineData("""await new ChatClientBuilder(kept).Build().GetResponseAsync("a");""", "", "context.Model(kept).AsBuilder()")]
+    public Task Follows_lambdas_helpers_and_builders_under_a_rule_of_their_own(string code, string members, string remedy) =>
+        ShouldReportAsync(code, "COORD006", remedy, members);
+
+    [Theory]
+    [InlineData("""await context.Effect("e", EffectClass.Keyed, input, (_, _) => Send());""", """Task Send() => http.DeleteAsync("/");""")]
+    [InlineData(
+        """await Act(context, () => http.DeleteAsync("/"));""",
+        """Task Act(AgentContext c, Func<Task> f) => c.Effect("e", EffectClass.Keyed, null, (_, _) => f());"""
+    )]
+    [InlineData("""Func<CancellationToken, Task<int>> save = t => db.SaveChangesAsync(t); await context.Read("r", null, save);""", "")]
+    [InlineData(
+        """context.ReadTool(() => http.DeleteAsync("/")); AIFunctionFactory.Create(Send);""",
+        """Task Send() => http.DeleteAsync("/");"""
+    )]
+    [InlineData(
+        """context.Publish(Text(DateTime.Now)); context.AskPerson<int>("a", Text(context.Now()));""",
+        """string Text(DateTimeOffset at) => $"{at}";"""
+    )]
+    [InlineData("""await Ask(context.Model(model));""", """static Task Ask(IChatClient chat) => chat.GetResponseAsync("a");""")]
+    [InlineData("""await context.Model(model).AsBuilder().UseFunctionInvocation().Build().GetResponseAsync("a");""", "")]
+    [InlineData("""await model.AsBuilder().Use(inner => context.Model(inner)).Build().GetResponseAsync("a");""", "")]
+    [InlineData("""await context.Model(model.AsBuilder().Build()).GetResponseAsync("a");""", "")]
+    [InlineData(
+        """try { await context.SleepAsync(default); } finally { gate.Release(); db.Dispose(); }""",
+        "readonly SemaphoreSlim gate = new(1);"
+    )]
+    [InlineData(
+        """await context.Effect("e", EffectClass.Keyed, null, async (_, _) => { try { } finally { await bus.Publish(input); } });""",
+        ""
+    )]
+    [InlineData(
+        """await Parallel.ForAsync(0, 2, async (i, _) => { using var b = context.Branch($"{i}"); await context.SleepAsync(default); });""",
+        ""
+    )]
+    [InlineData(
+        """await Parallel.ForAsync(0, 2, async (i, _) => { await context.Read("r", i, _ => Task.FromResult(1)); context.NewId(); });""",
+        ""
+    )]
+    [InlineData("""await Task.WhenAll(new[] { 1 }.Select(_ => context.SleepAsync(default))); await Task.Run(() => context.Now());""", "")]
+    public async Task Accepts_correct_lambdas_helpers_and_builders(string code, string members) =>
+        (await DiagnosticsOfAsync(code, members: members)).ShouldBeEmpty();
+
+    [Theory]
+    [InlineData(
+        """await context.Effect("e", EffectClass.Keyed, input, (_, _) => bus.Publish(input));""",
+        "skipped when a waiting step is cancelled"
+    )]
+    [InlineData("""await Release(); Task Release() => context.CallAsync("p", Agents.Payer, input);""", "ICleanUpAgent.CleanUpAsync")]
+    [InlineData("""await db.AddAsync(input).ConfigureAwait(false);""", "runs at every suspension")]
+    public Task Reports_a_side_effect_in_finally(string code, string text) =>
+        ShouldReportAsync($$"""try { await context.SleepAsync(default); } finally { {{code}} }""", "COORD007", text);
+
+    [Theory]
+    [InlineData("""await Parallel.ForAsync(0, 2, async (i, _) => await context.Read("r", context.Now(), _ => Task.FromResult(i)));""")]
+    [InlineData("""await Task.WhenAll(new[] { 1 }.Select(_ => Task.Run(() => Label()))); Guid Label() => context.NewId();""")]
+    public Task Reports_a_value_at_the_start_of_an_unnamed_branch(string code) => ShouldReportAsync(code, "COORD008", "context.Branch");
+
+    [Theory]
+    [InlineData("default", "")]
+    [InlineData("strict", "COORD001 COORD002 COORD003")]
+    [InlineData("all", "COORD001 COORD002 COORD003 COORD005 COORD006 COORD007 COORD008")]
+    public void Names_every_suggestion_at_each_level_and_adds_no_warning_to_a_released_level(string level, string warnings)
     {
-        var reported = (await DiagnosticsOfAsync(code)).ShouldHaveSingleItem();
+        var lines = File.ReadAllLines(Path.Combine(ManualBlock.Root, $"src/Coordination.Workers/buildTransitive/{level}.globalconfig"));
+
+        foreach (var rule in new AgentAnalyzer().SupportedDiagnostics.Where(one => one.DefaultSeverity != DiagnosticSeverity.Error))
+            lines.ShouldContain($"dotnet_diagnostic.{rule.Id}.severity = {(warnings.Contains(rule.Id) ? "warning" : "suggestion")}");
+    }
+
+    private static async Task ShouldReportAsync(string code, string rule, string remedy, string members = "")
+    {
+        var reported = (await DiagnosticsOfAsync(code, members: members)).ShouldHaveSingleItem();
 
         reported.Id.ShouldBe(rule);
         reported.Severity.ShouldBe(rule == "COORD004" ? DiagnosticSeverity.Error : DiagnosticSeverity.Info);
@@ -123,12 +220,13 @@ public sealed class The_analyzer
     }
 
     /// <summary>The analyzer's diagnostics, and the compiler's errors.</summary>
-    private static async Task<List<Diagnostic>> DiagnosticsOfAsync(string statements, string types = "")
+    private static async Task<List<Diagnostic>> DiagnosticsOfAsync(string statements, string types = "", string members = "")
     {
         var program = CSharpSyntaxTree.ParseText(
             $$"""
             #nullable enable
             using System;
+            using System.Linq;
             using System.Net.Http;
             using System.Net.Http.Json;
             using System.Threading;
@@ -145,6 +243,7 @@ public sealed class The_analyzer
             ) : IAgent<Payout, Receipt>
             {
                 private readonly IChatClient kept = model;
+                {{members}}
 
                 public async Task<Receipt> ExecuteAsync(Payout input, AgentContext context, CancellationToken ct) { {{statements}} return null!; }
             }
