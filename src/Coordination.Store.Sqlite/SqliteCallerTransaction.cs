@@ -27,13 +27,13 @@ internal sealed class SqliteCallerTransaction(SqliteConnection connection) : ICa
         return Task.FromResult<IReadOnlyList<T>>(rows);
     }
 
-    public Task WriteAsync(IEnumerable<Statement> statements, OutgoingMessage message, CancellationToken cancellationToken)
+    public Task WriteAsync(IEnumerable<Statement> statements, List<OutgoingMessage> messages, CancellationToken cancellationToken)
     {
         Check(cancellationToken);
         Run(Save);
         try
         {
-            foreach (var statement in statements.Append(SqliteOutbox.Insert(message, grace: TimeSpan.Zero)))
+            foreach (var statement in statements.Concat(messages.Select(message => SqliteOutbox.Insert(message, grace: TimeSpan.Zero))))
             {
                 Run(statement);
             }
@@ -46,6 +46,30 @@ internal sealed class SqliteCallerTransaction(SqliteConnection connection) : ICa
         }
 
         Run(Release);
+        return Task.CompletedTask;
+    }
+
+    public Task SaveAsync()
+    {
+        Check(CancellationToken.None);
+        Run(Save);
+        return Task.CompletedTask;
+    }
+
+    public Task ReleaseAsync()
+    {
+        Run(Release);
+        return Task.CompletedTask;
+    }
+
+    public Task UndoAsync()
+    {
+        if (IsOpen)
+        {
+            Run(Undo);
+            Run(Release);
+        }
+
         return Task.CompletedTask;
     }
 

@@ -23,6 +23,12 @@ public sealed record PlanStepOptions
     /// <summary>Whether the step's failure leaves the run partial instead of failed.</summary>
     public bool Optional { get; init; }
 
+    /// <summary>Sends the step to this many agents of the type, 2 to 9. Requires <see cref="Agreement"/>.</summary>
+    public int? Agents { get; init; }
+
+    /// <summary>How the outputs of several agents are compared, and the ballot policy that decides if they differ.</summary>
+    public AgreementPlan? Agreement { get; init; }
+
     /// <summary>A ballot that must approve the step with exactly its input.</summary>
     public DecisionPlan? Decision { get; init; }
 }

@@ -62,24 +62,7 @@ public sealed partial class AgentConversation<TInput, TOutput>
     )
     {
         await CallerContext.Leave();
-        ConversationRules.CheckName(messageId, nameof(messageId));
-        SubmitRules.CheckTurn(options, identity.Tenant);
-        var plan = PlanBuilder.OneStep(contract, input, configure);
-        var json = WholeJson.Of(input).GetRawText();
-        ConversationRules.CheckInput(json);
-        PlanBuilder.ReportLosses(plan, runs.Checks.WarnOrRefuse);
-        plan = plan with { Steps = [plan.Steps[0] with { Contract = TurnContract.Mark(plan.Steps[0].Contract!) }] };
-        var turn = new NewTurn(
-            identity,
-            messageId,
-            json,
-            InputIdentity.HashesOf(input, typeof(TInput)),
-            SubmitRules.LabelsOf(options) ?? []
-        )
-        {
-            WhenBusy = options?.WhenBusy ?? WhenBusy.Queue,
-            Budget = options?.ConversationBudget is { } budget ? ConversationBudget.Of(budget) : null,
-        };
+        var (turn, plan) = PrepareTurn(input, messageId, options);
         var name = $"message to a conversation with '{identity.AgentType}'";
         var arguments = new
         {
@@ -135,6 +118,29 @@ public sealed partial class AgentConversation<TInput, TOutput>
     /// <summary>Returns the turns after a number, in their order.</summary>
     internal Task<IReadOnlyList<StoredTurn>> ReadAfterAsync(int after, int limit, CancellationToken cancellationToken) =>
         ExplainedAsync(Store.ReadAsync(units, identity, after, int.MaxValue, limit, newest: false, cancellationToken));
+
+    private (NewTurn Turn, Contracts.V1.RunPlan Plan) PrepareTurn(TInput input, string messageId, SubmitOptions? options)
+    {
+        ConversationRules.CheckName(messageId, nameof(messageId));
+        SubmitRules.CheckTurn(options, identity.Tenant);
+        var plan = PlanBuilder.OneStep(contract, input, configure);
+        var json = WholeJson.Of(input).GetRawText();
+        ConversationRules.CheckInput(json);
+        PlanBuilder.ReportLosses(plan, runs.Checks.WarnOrRefuse);
+        plan = plan with { Steps = [plan.Steps[0] with { Contract = TurnContract.Mark(plan.Steps[0].Contract!) }] };
+        var turn = new NewTurn(
+            identity,
+            messageId,
+            json,
+            InputIdentity.HashesOf(input, typeof(TInput)),
+            SubmitRules.LabelsOf(options) ?? []
+        )
+        {
+            WhenBusy = options?.WhenBusy ?? WhenBusy.Queue,
+            Budget = options?.ConversationBudget is { } budget ? ConversationBudget.Of(budget) : null,
+        };
+        return (turn, plan);
+    }
 
     private async Task<bool> DeleteNowAsync(CancellationToken cancellationToken)
     {

@@ -110,6 +110,8 @@ public sealed partial class PlanBuilder
             pivot: options.Pivot,
             optional: options.Optional,
             contract: agent.Name,
+            agents: options.Agents,
+            agreement: options.Agreement,
             decision: options.Decision
         );
         wholeInputs[steps.Count - 1] = wholeInput;

@@ -16,22 +16,13 @@ public sealed partial class RunClient
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     /// <exception cref="ArgumentException">The plan cannot run, or <paramref name="plan"/> adds a step.</exception>
     /// <exception cref="InvalidOperationException">The run was submitted before with another input, or the database is not set up.</exception>
-    public async Task<RunHandle<TOutput>> SubmitAsync<TInput, TOutput>(
+    public Task<RunHandle<TOutput>> SubmitAsync<TInput, TOutput>(
         AgentContract<TInput, TOutput> agent,
         TInput input,
         SubmitOptions? options = null,
         Action<PlanBuilder>? plan = null,
         CancellationToken cancellationToken = default
-    )
-    {
-        var built = PlanBuilder.OneStep(agent, input, plan);
-        // A replay gets the run of its step's history, whose plan may lack optional members of this one.
-        var isNamed = CurrentStep.Value is null && options is { RunId: not null } or { IdempotencyKey: not null };
-        return new(await SubmitAsync(built, options, cancellationToken).ConfigureAwait(false))
-        {
-            PlanHash = isNamed ? RunSubmissions.HashOf(built) : null,
-        };
-    }
+    ) => SubmitOneStepAsync(agent, input, options, plan, built => SubmitAsync(built, options, cancellationToken));
 
     /// <summary>Waits until the run has ended, and returns its output.</summary>
     /// <remarks>The returned run's <see cref="RunInfo.Missing"/> says if a member of the output seems to be renamed. Under strict checks, the call throws instead.</remarks>
@@ -53,4 +44,18 @@ public sealed partial class RunClient
         return ended is { Status: "completed", ErasedAt: null } ? new(ended.OnlyOutput<TOutput>(), ended) : throw new RunFailure(ended);
     }
 #pragma warning restore RS0026
+
+    private static async Task<RunHandle<TOutput>> SubmitOneStepAsync<TInput, TOutput>(
+        AgentContract<TInput, TOutput> agent,
+        TInput input,
+        SubmitOptions? options,
+        Action<PlanBuilder>? plan,
+        Func<Contracts.V1.RunPlan, Task<Guid>> submit
+    )
+    {
+        var built = PlanBuilder.OneStep(agent, input, plan);
+        // A replay gets the run of its step's history, whose plan may lack optional members of this one.
+        var isNamed = CurrentStep.Value is null && options is { RunId: not null } or { IdempotencyKey: not null };
+        return new(await submit(built).ConfigureAwait(false)) { PlanHash = isNamed ? RunSubmissions.HashOf(built) : null };
+    }
 }

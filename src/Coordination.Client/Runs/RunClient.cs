@@ -15,6 +15,7 @@ public sealed partial class RunClient
     private readonly RunSubmissions submissions;
     private readonly RunCommands commands;
     private readonly RunsAgain again;
+    private readonly QuestionWaits questionWaits;
 
     /// <summary>Creates the client. Register it with <c>services.AddRunClient()</c> and resolve it from the container.</summary>
     public RunClient(IUnitOfWorkFactory units, EnvelopeFactory envelopes, TimeProvider time)
@@ -26,6 +27,7 @@ public sealed partial class RunClient
         queries = new RunQueries(units);
         var bodies = new BodyStore(units);
         results = new RunResults(queries, bodies, time, here);
+        questionWaits = new QuestionWaits(queries, results, time);
         feeds = new RunFeeds(units, queries, results, time);
         submissions = new RunSubmissions(units, envelopes, queries, results, bodies);
         commands = new RunCommands(units, envelopes);
@@ -94,18 +96,7 @@ public sealed partial class RunClient
     )
     {
         await CallerContext.Leave();
-        ArgumentNullException.ThrowIfNull(transaction);
-        DbConnection connection;
-        try
-        {
-            connection = transaction.Connection ?? throw TransactionRefusal.NotOpen();
-        }
-        catch (ObjectDisposedException disposed)
-        {
-            throw TransactionRefusal.NotOpen(disposed);
-        }
-
-        return await SubmitInTransactionAsync(connection, plan, options, cancellationToken);
+        return await SubmitInTransactionAsync(ApplicationConnection.Of(transaction), plan, options, cancellationToken);
     }
 
     /// <summary>Stores the submission in the transaction that is open on this connection, for example that of the <c>TransactionScope</c> in which it was opened.</summary>
@@ -134,17 +125,11 @@ public sealed partial class RunClient
     )
     {
         await CallerContext.Leave();
-        ArgumentNullException.ThrowIfNull(context);
-        // In a scope EF Core closes its connection between statements. Opening it enlists it again.
-        await context.Database.OpenConnectionAsync(cancellationToken);
-        try
-        {
-            return await SubmitInTransactionAsync(context.Database.GetDbConnection(), plan, options, cancellationToken);
-        }
-        finally
-        {
-            await context.Database.CloseConnectionAsync();
-        }
+        return await ApplicationConnection.UseAsync(
+            context,
+            connection => SubmitInTransactionAsync(connection, plan, options, cancellationToken),
+            cancellationToken
+        );
     }
 #pragma warning restore RS0026
 
@@ -289,7 +274,8 @@ public sealed partial class RunClient
         await PeopleRight.RequireAsync(units, cancellationToken);
         runId = await JoinedRuns.ResolveAsync(units, runId, cancellationToken);
         var asked = await queries.AskedAsync([runId], cancellationToken);
-        if (asked.GetValueOrDefault((runId, stepId, questionId)) is { } question && AnswerCheck.Mismatch(question, json) is { } mismatch)
+        var question = asked.GetValueOrDefault((runId, stepId, questionId));
+        if (question is not null && AnswerCheck.Mismatch(question, json) is { } mismatch)
         {
             throw new ArgumentException($"The answer does not fit question '{questionId}', which stays open. {mismatch}", nameof(answer));
         }
@@ -306,6 +292,11 @@ public sealed partial class RunClient
             await using var work = units.Create();
             commands.Answer(work, runId, tenant, stepId, questionId, answer, answeredBy);
             await work.CommitAsync(cancellationToken);
+        }
+
+        if (question is not null)
+        {
+            questionWaits.NoteAnswer(question);
         }
 
         Failpoint.Hit(Failpoints.Accepted);

@@ -66,8 +66,7 @@ internal sealed class RunSubmissions(
             await CurrentStep.FlushAsync();
         }
 
-        var store =
-            units as IJoinsTransactions ?? throw new NotSupportedException("This store cannot write in a transaction of the application.");
+        var store = units as IJoinsTransactions ?? throw TransactionRefusal.OtherStore();
         try
         {
             var transaction = await store.JoinAsync(connection, cancellationToken);
@@ -81,13 +80,13 @@ internal sealed class RunSubmissions(
             var insertions = BodyStore.Insertions(units.Dialect, run.RunId, toSend.Bodies, isPayload: true).ToList();
             try
             {
-                await transaction.WriteAsync(reservation is null ? insertions : [reservation, .. insertions], message, cancellationToken);
+                await transaction.WriteAsync(reservation is null ? insertions : [reservation, .. insertions], [message], cancellationToken);
             }
             catch (DbException error) when (error.SqlState == SerializationFailure && reservation is not null)
             {
                 // The id was reserved after the transaction's snapshot, so only another connection can compare the plans.
                 await units.ExecuteAsync(reservation, cancellationToken);
-                await transaction.WriteAsync(insertions, message, cancellationToken);
+                await transaction.WriteAsync(insertions, [message], cancellationToken);
             }
         }
         catch (Exception error) when (RunReservation.IsTaken(error))
@@ -103,7 +102,13 @@ internal sealed class RunSubmissions(
     }
 
     /// <summary>Stores a turn, its submission and its cancellations in one commit, and returns the turn's run. A repeat sends the submission again if no host has accepted it.</summary>
-    public async Task<Guid> SubmitTurnAsync(NewTurn turn, RunPlan plan, SubmitOptions options, CancellationToken cancellationToken)
+    public async Task<Guid> SubmitTurnAsync(
+        NewTurn turn,
+        RunPlan plan,
+        SubmitOptions options,
+        CancellationToken cancellationToken,
+        DbConnection? within = null
+    )
     {
         // The store decides the run's id.
         var (submission, envelope) = Prepare(
@@ -116,8 +121,13 @@ internal sealed class RunSubmissions(
             }
         );
         turn = turn with { Submission = Encoding.UTF8.GetString(ContractJson.Serialize(submission.Message)) };
-        await CurrentStep.FlushAsync();
-        await using var work = units.Create();
+        // An embedded database has one writer, and the application's transaction may be that writer.
+        if (within is null || !units.Dialect.IsEmbedded)
+        {
+            await CurrentStep.FlushAsync();
+        }
+
+        await using var work = within is null ? units.Create() : await CallerUnitOfWork.JoinAsync(units, within, cancellationToken);
         var sent = await ConversationStore.Of(work.Dialect).SendAsync(work, turn, cancellationToken);
         var runId = ConversationRules.Refusal(turn, sent) is { } refusal ? throw refusal : sent.RunId!.Value;
         Tenants.Add(runId, turn.To.Tenant);
@@ -160,8 +170,12 @@ internal sealed class RunSubmissions(
             }
         );
         await work.CommitAsync(cancellationToken);
-        Recent.Add(runId);
-        Failpoint.Hit(Failpoints.Accepted);
+        if (within is null)
+        {
+            Recent.Add(runId);
+            Failpoint.Hit(Failpoints.Accepted);
+        }
+
         return runId;
     }
 

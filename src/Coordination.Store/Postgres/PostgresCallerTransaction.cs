@@ -20,12 +20,28 @@ internal sealed class PostgresCallerTransaction(NpgsqlConnection connection) : I
         return rows;
     }
 
-    public Task WriteAsync(IEnumerable<Statement> statements, OutgoingMessage message, CancellationToken cancellationToken) =>
+    public Task WriteAsync(IEnumerable<Statement> statements, List<OutgoingMessage> messages, CancellationToken cancellationToken) =>
         BehindSavepointAsync(
-            [.. statements.Select(PostgresBinding.ToBatchCommand), PostgresOutboxInsert.Messages([message], grace: TimeSpan.Zero)],
+            [.. statements.Select(PostgresBinding.ToBatchCommand), PostgresOutboxInsert.Messages(messages, grace: TimeSpan.Zero)],
             _ => { },
             cancellationToken
         );
+
+    public Task SaveAsync() => RunOrRefuseAsync(Save);
+
+    public Task ReleaseAsync() => RunOrRefuseAsync(Release);
+
+    private async Task RunOrRefuseAsync(string command)
+    {
+        try
+        {
+            await RunAsync([new(command)]).ConfigureAwait(false);
+        }
+        catch (Exception error) when (RefusalOf(error) is { } refusal)
+        {
+            throw refusal;
+        }
+    }
 
     private async Task BehindSavepointAsync(NpgsqlBatchCommand[] commands, Action<DbDataReader> read, CancellationToken cancellationToken)
     {
@@ -55,7 +71,7 @@ internal sealed class PostgresCallerTransaction(NpgsqlConnection connection) : I
         }
     }
 
-    private async Task UndoAsync()
+    public async Task UndoAsync()
     {
         try
         {

@@ -7,7 +7,7 @@ namespace Coordination.Workers;
 // Child runs.
 public abstract partial class AgentContext
 {
-#pragma warning disable RS0026 // The overloads differ in their second parameter, which is required.
+#pragma warning disable RS0026 // The overloads differ in a required parameter.
     /// <summary>
     /// Starts a child run and waits durably for it to end. The step is suspended: it releases its slot, uses up no attempt, and restarts from its
     /// first line when the child run ends. This call then returns at once. Child runs that are awaited together run in parallel.
@@ -76,10 +76,28 @@ public abstract partial class AgentContext
         AgentContract<TInput, TOutput> agent,
         TInput input,
         CancellationToken cancellationToken = default
+    ) => CallAsync(name, agent, input, plan: null, cancellationToken);
+
+    /// <inheritdoc cref="CallAsync{TInput, TOutput}(string, AgentContract{TInput, TOutput}, TInput, CancellationToken)"/>
+    /// <param name="name">Names the child run within the step: 1 to 100 characters without spaces.</param>
+    /// <param name="agent">The agent's contract.</param>
+    /// <param name="input">The agent's input.</param>
+    /// <param name="plan">
+    /// Sets the child run's deadline, budget or locks: <c>plan => plan.Locks("account/{/id}")</c>. A child run that has started keeps its settings.
+    /// </param>
+    /// <param name="cancellationToken">Stops waiting; the child run goes on.</param>
+    /// <exception cref="ArgumentException">The plan cannot run, or <paramref name="plan"/> adds a step.</exception>
+    public Task<TOutput> CallAsync<TInput, TOutput>(
+        string name,
+        AgentContract<TInput, TOutput> agent,
+        TInput input,
+        Action<PlanBuilder>? plan,
+        CancellationToken cancellationToken = default
     )
     {
-        var plan = PlanBuilder.Of(agent, input).Build();
-        // Version 1 has the identity of a call by name, so that waiting steps survive the conversion of such a call.
+        var built = PlanBuilder.OneStep(agent, input, plan);
+        // Version 1 has the identity of a call by name, so that waiting steps survive the conversion of such a call. The plan's settings
+        // are no part of the identity, so a deployment may change them.
         var contract = agent.Name == $"{agent.AgentType}.v1" ? null : agent.Name;
         var identity = new
         {
@@ -87,7 +105,7 @@ public abstract partial class AgentContext
             input,
             contract,
         };
-        return TypedOutputAsync<TOutput>(name, CallChildAsync(name, plan, identity, cancellationToken));
+        return TypedOutputAsync<TOutput>(name, CallChildAsync(name, built, identity, cancellationToken));
     }
 
     private async Task<T> TypedOutputAsync<T>(string name, Task<RunInfo> child)

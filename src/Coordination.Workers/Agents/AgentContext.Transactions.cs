@@ -30,6 +30,28 @@ public abstract partial class AgentContext
     {
         ArgumentNullException.ThrowIfNull(tool);
         ArgumentNullException.ThrowIfNull(write);
+        var (keyed, commit) = PrepareTransaction<TDb>(
+            tool,
+            args,
+            async (db, token) =>
+            {
+                await write(db, token);
+                return null;
+            },
+            hasValue: false
+        );
+        return Effect(keyed, args, (key, token) => (Task)commit(key, token));
+    }
+
+    /// <summary>Returns the effect of a transaction, and its call. The write and the call return the transaction's value as JSON, if it has one.</summary>
+    private (EffectTool Tool, Func<string, CancellationToken, Task<byte[]?>> Commit) PrepareTransaction<TDb>(
+        EffectTool tool,
+        object? args,
+        Func<TDb, CancellationToken, Task<byte[]?>> write,
+        bool hasValue
+    )
+        where TDb : DbContext
+    {
         var session = Session;
         var services =
             ServicesIfAny
@@ -44,20 +66,19 @@ public abstract partial class AgentContext
             );
         }
 
-        return Effect(
+        return (
             keyed,
-            args,
             (key, token) =>
             {
                 EffectScope.Current!.SavesOwnEvents = true;
                 EffectScope.Current.RollsBack = true;
-                return EffectReceipts.WriteOnceAsync<TDb>(services, key, WriteAsync, token);
+                return EffectReceipts.WriteOnceAsync<TDb>(services, key, WriteAsync, hasValue, token);
             }
         );
 
-        async Task WriteAsync(TDb db, CancellationToken token)
+        async Task<byte[]?> WriteAsync(TDb db, CancellationToken token)
         {
-            await write(db, token);
+            var value = await write(db, token);
             // What a delegate writes after it has caught the step's suspension must not be committed.
             if (Suspension.Signal is { } signal)
             {
@@ -69,6 +90,8 @@ public abstract partial class AgentContext
             {
                 await session.FlushAsync();
             }
+
+            return value;
         }
     }
 

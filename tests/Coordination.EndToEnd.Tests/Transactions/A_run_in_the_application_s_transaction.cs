@@ -14,6 +14,8 @@ public abstract class A_run_in_the_application_s_transaction
 {
     private protected static readonly string Large = new('x', 3_000_000);
 
+    private static readonly Contracts.AgentContract<Parcel, Shipped> Shipping = new("shipper");
+
     // Less than the grace time after which the sweep takes a row that a relay was told of.
     private protected static readonly TimeSpan Promptly = TimeSpan.FromSeconds(15);
 
@@ -140,6 +142,50 @@ public abstract class A_run_in_the_application_s_transaction
 
         (await runs.WaitAsync(run, Promptly, Ct)).Status.ShouldBe("completed");
         (await HasOrderAsync(order.Id)).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task Can_be_submitted_by_a_contract()
+    {
+        await using var db = new ShopContext(ContextOptions);
+        await using var transaction = await db.Database.BeginTransactionAsync(Ct);
+
+        var run = await Runs.SubmitInTransactionAsync(
+            db,
+            Shipping,
+            new("12", false),
+            new() { IdempotencyKey = Shop.NewOrder() },
+            cancellationToken: Ct
+        );
+
+        (await TracesOfAsync(run)).ShouldBe(0);
+        await transaction.CommitAsync(Ct);
+        (await Runs.WaitAsync(run, Promptly, Ct)).Value.Length.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task Can_be_a_turn_of_which_a_rollback_or_a_refusal_leaves_nothing()
+    {
+        var chat = Runs.Conversation(Shipping, Shop.NewOrder());
+        await using var connection = await OpenAsync();
+        await RefusedAsync(chat.SendInTransactionAsync(connection, new("1", false), "m0", cancellationToken: Ct), "no transaction is open");
+        Guid lost;
+        await using (var rolledBack = await connection.BeginTransactionAsync(Ct))
+            lost = await chat.SendInTransactionAsync(rolledBack, new("1", false), "m0", cancellationToken: Ct);
+        await using var transaction = await connection.BeginTransactionAsync(Ct);
+
+        var first = await chat.SendInTransactionAsync(transaction, new("1", false), "m1", cancellationToken: Ct);
+        await Should.ThrowAsync<ConversationException>(
+            chat.SendInTransactionAsync(transaction, new("other", false), "m1", cancellationToken: Ct)
+        );
+        var second = await chat.SendInTransactionAsync(transaction, new("22", false), "m2", new() { WhenBusy = WhenBusy.Interrupt }, Ct);
+        await transaction.CommitAsync(Ct);
+
+        (await Runs.WaitAsync(second, Promptly, Ct)).Value.Length.ShouldBe(2);
+        (await chat.GetTurnsAsync(cancellationToken: Ct))
+            .Select(turn => (turn.Number, turn.RunId))
+            .ShouldBe([(1, first.RunId), (2, second.RunId)]);
+        (await TracesOfAsync(lost)).ShouldBe(0);
     }
 
     private protected static async Task RefusedAsync(Task submission, string why) =>

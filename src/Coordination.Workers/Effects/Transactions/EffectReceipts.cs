@@ -19,10 +19,12 @@ internal static class EffectReceipts
     public const string Key = "EffectKey";
     public const string CreatedAt = "CreatedAt";
 
-    public static async Task WriteOnceAsync<TDb>(
+    /// <summary>Returns the value of the try that has committed, if the transaction has one.</summary>
+    public static async Task<byte[]?> WriteOnceAsync<TDb>(
         IServiceProvider services,
         string key,
-        Func<TDb, CancellationToken, Task> write,
+        Func<TDb, CancellationToken, Task<byte[]?>> write,
+        bool hasValue,
         CancellationToken token
     )
         where TDb : DbContext
@@ -38,6 +40,7 @@ internal static class EffectReceipts
             );
         }
 
+        byte[]? value = null;
         // A retrying strategy allows a transaction only inside itself. It does not see the error, because the effect owns the retries.
         var failure = await db
             .Database.CreateExecutionStrategy()
@@ -45,7 +48,7 @@ internal static class EffectReceipts
             {
                 try
                 {
-                    await CommitAsync(db, key, WriteToOwnAsync, token);
+                    value = await CommitAsync(db, key, WriteToOwnAsync, token);
                     return null;
                 }
                 catch (Exception error)
@@ -54,13 +57,14 @@ internal static class EffectReceipts
                 }
             });
         failure?.Throw();
+        return hasValue ? value ?? await ReceiptValues.ReadAsync(db, key, token) : null;
 
         // The agent's context may be in use by a parallel branch, so it is inspected only after a delegate that has left its own untouched.
-        async Task WriteToOwnAsync(TDb own, CancellationToken stop)
+        async Task<byte[]?> WriteToOwnAsync(TDb own, CancellationToken stop)
         {
             var isUsed = false;
             own.ChangeTracker.Tracked += (_, _) => isUsed = true;
-            await write(own, stop);
+            var written = await write(own, stop);
             if (
                 !isUsed
                 && services is IServiceScope
@@ -73,10 +77,18 @@ internal static class EffectReceipts
                     $"The agent's injected {typeof(TDb).Name} has unsaved changes, which Transaction does not save. Make them on the context that the delegate receives."
                 );
             }
+
+            return written;
         }
     }
 
-    private static async Task CommitAsync<TDb>(TDb db, string key, Func<TDb, CancellationToken, Task> write, CancellationToken token)
+    /// <summary>Returns the value if this try has committed one.</summary>
+    private static async Task<byte[]?> CommitAsync<TDb>(
+        TDb db,
+        string key,
+        Func<TDb, CancellationToken, Task<byte[]?>> write,
+        CancellationToken token
+    )
         where TDb : DbContext
     {
         var receipts = db.Set<Dictionary<string, object>>(Entity);
@@ -85,19 +97,20 @@ internal static class EffectReceipts
         {
             if (await ExistsAsync())
             {
-                return;
+                return null;
             }
 
             await using var transaction = await db.Database.BeginTransactionAsync(token);
-            receipts.Add(new(StringComparer.Ordinal) { [Key] = key, [CreatedAt] = TimeProvider.System.GetUtcNow() });
+            var now = TimeProvider.System.GetUtcNow();
+            receipts.Add(Row(key, now));
             await db.SaveChangesAsync(token);
             hasReceipt = true;
-            await write(db, token);
+            var value = await write(db, token);
             if (db.Database.CurrentTransaction != transaction)
             {
                 if (!db.ChangeTracker.HasChanges() && await ExistsAsync())
                 {
-                    return;
+                    return null;
                 }
 
                 throw new PermanentFailure(
@@ -105,17 +118,19 @@ internal static class EffectReceipts
                 );
             }
 
+            receipts.AddRange(ReceiptValues.KeysOf(key, value ?? []).Select(part => Row(part, now)));
             await db.SaveChangesAsync(token);
             // After an error that the delegate has caught, PostgreSQL turns a commit into a silent rollback. It refuses this query instead.
             await ExistsAsync();
             isCommitting = true;
             await transaction.CommitAsync(token);
+            return value;
         }
         catch (Exception error) when (error is not (EffectFailure or OperationCanceledException or SuspendSignal or InputRequiredException))
         {
             if (!hasReceipt && error is DbUpdateException && await ExistsAsync())
             {
-                return;
+                return null;
             }
 
             // The table belongs to the application, whose own migration creates it.
@@ -150,4 +165,7 @@ internal static class EffectReceipts
 
         Task<bool> ExistsAsync() => receipts.AnyAsync(receipt => EF.Property<string>(receipt, Key) == key, token);
     }
+
+    private static Dictionary<string, object> Row(string key, DateTimeOffset now) =>
+        new(StringComparer.Ordinal) { [Key] = key, [CreatedAt] = now };
 }

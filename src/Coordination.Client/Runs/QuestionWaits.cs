@@ -1,0 +1,98 @@
+using Coordination.Contracts.V1;
+
+namespace Coordination.Client;
+
+/// <summary>Waits until a run tree asks a question or its run ends.</summary>
+internal sealed class QuestionWaits(RunQueries queries, RunResults results, TimeProvider time)
+{
+    private const int Capacity = 4_096;
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
+
+    private readonly Lock gate = new();
+
+    /// <summary>The questions that this client has answered last. Each stays open until a host has read the answer. One that is asked again has a later attempt.</summary>
+    private readonly Queue<(Guid RunId, string StepId, string QuestionId, int Attempt)> answered = new();
+
+    public void NoteAnswer(InputRequired question)
+    {
+        lock (gate)
+        {
+            if (answered.Count == Capacity)
+            {
+                answered.Dequeue();
+            }
+
+            answered.Enqueue((question.RunId, question.StepId, question.QuestionId, question.Attempt));
+        }
+    }
+
+    /// <summary>Returns the first open question that this client has not answered; null if the run has ended.</summary>
+    public async Task<OpenQuestion?> WaitAsync(Guid runId, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var decided = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task end = results.WaitAsync(runId, timeout, decided.Token);
+        try
+        {
+            for (var pause = FirstPause; ; pause = pause * 1.5 < LongestPause ? pause * 1.5 : LongestPause)
+            {
+                var isOver = end.IsCompleted;
+                if (!end.IsCompletedSuccessfully && await FindAsync(runId, cancellationToken) is { } question)
+                {
+                    return question;
+                }
+
+                if (isOver)
+                {
+                    await end;
+                    return null;
+                }
+
+                await end.WaitAsync(pause, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+        finally
+        {
+            await decided.CancelAsync();
+            await end.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task<OpenQuestion?> FindAsync(Guid runId, CancellationToken cancellationToken)
+    {
+        try
+        {
+            foreach (var open in await queries.TreeQuestionsAsync(runId, cancellationToken))
+            {
+                if (!await IsAnsweredAsync(open, cancellationToken))
+                {
+                    return open;
+                }
+            }
+        }
+        catch (Exception error) when (Outage.Is(error))
+        {
+            // The wait for the run's end reports an outage that outlasts the timeout.
+        }
+
+        return null;
+    }
+
+    private async Task<bool> IsAnsweredAsync(OpenQuestion open, CancellationToken cancellationToken)
+    {
+        var id = (open.RunId, open.StepId, open.QuestionId);
+        int? attempt;
+        lock (gate)
+        {
+            attempt = answered.Where(one => (one.RunId, one.StepId, one.QuestionId) == id).Max(one => (int?)one.Attempt);
+        }
+
+        // The step may have asked again between the two reads, so the text must be that of the later attempt too.
+        return attempt is not null
+            && !(
+                (await queries.AskedAsync([open.RunId], cancellationToken)).GetValueOrDefault(id) is { } asked
+                && asked.Attempt > attempt
+                && (await queries.QuestionsAsync(open.RunId, cancellationToken)).Contains(open)
+            );
+    }
+}
