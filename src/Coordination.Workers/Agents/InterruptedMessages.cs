@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Coordination.Contracts;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
