@@ -105,9 +105,9 @@ BEGIN
                         AND (b.status <> 'Voting' OR (b.progress::json ->> 'withArbiter')::boolean))));
     END IF;
 
-    SELECT h.type = 'step-compensating' AS undoes, COALESCE((SELECT '[' || s.state || ']' FROM coordination.run_step s WHERE s.run_id = r.run_id AND s.step_id = of_step), r.steps) AS steps INTO work
+    SELECT h.type = 'step-compensating' AS undoes, h.type = 'clean-up-started' AS cleans_up, COALESCE((SELECT '[' || s.state || ']' FROM coordination.run_step s WHERE s.run_id = r.run_id AND s.step_id = of_step), r.steps) AS steps INTO work
     FROM coordination.run r JOIN coordination.run_history h ON h.run_id = r.run_id
-    WHERE r.run_id = of_run AND r.tenant = of_tenant AND h.step_id = of_step AND h.attempt = of_attempt AND h.type IN ('step-dispatched', 'step-compensating')
+    WHERE r.run_id = of_run AND r.tenant = of_tenant AND h.step_id = of_step AND h.attempt = of_attempt AND h.type IN ('step-dispatched', 'step-compensating', 'clean-up-started')
         AND NOT EXISTS (SELECT FROM coordination.ballot b WHERE b.ballot_id = of_run AND b.tenant <> of_tenant AND b.opened_at < r.accepted_at)
     LIMIT 1;
     IF NOT FOUND THEN
@@ -120,7 +120,7 @@ BEGIN
             RETURN FALSE;
         END IF;
     END IF;
-    IF undoes OR work.undoes THEN
+    IF (undoes OR work.undoes) AND NOT work.cleans_up THEN
         RETURN EXISTS (SELECT FROM coordination.run r, json_array_elements(r.plan::json -> 'steps') AS s(step)
             WHERE r.run_id = of_run AND s.step ->> 'id' = of_step AND s.step -> 'compensation' ->> 'agentType' = to_type);
     END IF;

@@ -19,6 +19,8 @@ public static class AIAgentServiceCollectionExtensions
         where TFactory : class, IAIAgentFactory
     {
         services.TryAddScoped<TFactory>();
-        return services.AddAgent<AIAgentStep<TFactory>>(agentType, configure);
+        return AgentAdapter.HasCleanUp(typeof(TFactory), typeof(AIAgentRequest))
+            ? services.AddAgent<AIAgentStepWithCleanUp<TFactory>>(agentType, configure)
+            : services.AddAgent<AIAgentStep<TFactory>>(agentType, configure);
     }
 }

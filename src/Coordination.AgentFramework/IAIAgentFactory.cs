@@ -3,7 +3,7 @@ using Microsoft.Agents.AI;
 
 namespace Coordination.AgentFramework;
 
-/// <summary>Makes an <see cref="AIAgent"/> for one attempt of a step.</summary>
+/// <summary>Makes an <see cref="AIAgent"/> for one attempt of a step. For a clean-up, also implement <see cref="ICleanUpAgent{TInput}"/> of <see cref="AIAgentRequest"/>.</summary>
 public interface IAIAgentFactory
 {
     /// <summary>

@@ -19,6 +19,8 @@ internal sealed partial class Attempts
                 $$"""
                 SELECT DISTINCT status, CASE WHEN status = 'succeeded' THEN '' ELSE effect_key END FROM {{effects}} WHERE {{OfStep}}
                 UNION ALL SELECT 'journal', '' WHERE EXISTS (SELECT 1 FROM {{journal}} WHERE {{OfStep}})
+                UNION ALL SELECT 'clean-up', COALESCE(detail, '') FROM {{journal}} WHERE run_id = @run AND seq = (
+                  SELECT max(seq) FROM {{journal}} WHERE {{OfStep}} AND kind = '{{JournalKind.Decision}}' AND tool = '{{JournalKind.CleanUpTool}}')
                 UNION ALL SELECT 'unowned', '' FROM {{table}} WHERE {{OfStep}} AND attempt = @attempt AND state = 'done' AND cancel_requested AND envelope <> '{}'
                 """,
                 ("run", runId, ColumnKind.Uuid),
@@ -29,8 +31,10 @@ internal sealed partial class Attempts
             row => (Fact: row.GetString(0), Key: row.GetString(1)),
             cancellationToken
         );
+        var mayHaveActed = rows.Any(row => row.Fact is "succeeded" or "open" or "unknown" or "accepted" or "indoubt" or "givenup");
         return new StepEffects
         {
+            CleanedUpBy = mayHaveActed ? rows.FirstOrDefault(row => row.Fact == "clean-up").Key : null,
             Unknown = [.. rows.Where(row => row.Fact is "open" or "unknown" or "accepted" or "indoubt").Select(row => row.Key)],
             HasSucceeded = rows.Any(row => row.Fact == "succeeded"),
             HasJournal = rows.Any(row => row.Fact == "journal"),
@@ -52,6 +56,9 @@ internal sealed record StepEffects
 
     /// <summary>Whether any effect has succeeded.</summary>
     public bool HasSucceeded { get; init; }
+
+    /// <summary>The contract of the agent that cleans up; null if the step has no clean-up, or certainly no effect.</summary>
+    public string? CleanedUpBy { get; init; }
 
     /// <summary>Whether the journal has any record of the step.</summary>
     public bool HasJournal { get; init; }

@@ -29,6 +29,12 @@ internal static class JournalKind
 
     /// <summary>The tool of a decision that reports what strict checks would have refused.</summary>
     public const string WarningTool = "warning";
+
+    /// <summary>The tool of a decision that says that the step has a clean-up. Its detail is the agent's contract.</summary>
+    public const string CleanUpTool = "clean-up";
+
+    /// <summary>The tool of a clean-up's decision that says how many records of the step's journal it has read.</summary>
+    public const string CleanUpInputTool = "clean-up-input";
 }
 
 /// <summary>One record of a run's journal. It is immutable, is kept for the retention period, and is hash-chained to its predecessor.</summary>

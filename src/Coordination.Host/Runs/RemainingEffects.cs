@@ -29,13 +29,15 @@ internal static class RemainingEffects
         ];
     }
 
-    public static void Print(IReadOnlyList<EffectInfo> effects, Output output)
+    public static void Print(IReadOnlyList<EffectInfo> effects, IReadOnlyList<CleanUpRow> cleanUps, Output output)
     {
         foreach (var effect in effects.Take(MaxPrinted))
         {
             var scope = effect.Scope.Length == 0 ? "" : $": {effect.Scope}";
             var doubt = effect.Status == "succeeded" ? "" : " (outcome unknown)";
-            output.Line($"effect       {effect.Tool} in step {effect.StepId} was not compensated{doubt}{scope}".ReplaceLineEndings(" "));
+            // Only the agent knows which effects its clean-up has reversed.
+            var fate = cleanUps.Contains(new(effect.StepId, "completed")) ? "was passed to its clean-up" : "was not compensated";
+            output.Line($"effect       {effect.Tool} in step {effect.StepId} {fate}{doubt}{scope}".ReplaceLineEndings(" "));
         }
         if (effects.Count > MaxPrinted)
             output.Line($"effect       {effects.Count - MaxPrinted:N0} more were not compensated; --json lists all");

@@ -64,7 +64,9 @@ internal static class RunPrinter
             output.Line($"not compensated  {left}");
         if (details.Undo is { } undo)
             output.Line($"compensation requested by {undo.By}{(undo.Reason is null ? "" : $": {undo.Reason}")}");
-        RemainingEffects.Print(details.UncompensatedEffects ?? [], output);
+        foreach (var cleanUp in details.CleanUps ?? [])
+            output.Line($"clean-up     {cleanUp.StepId}: {cleanUp.Status}");
+        RemainingEffects.Print(details.UncompensatedEffects ?? [], details.CleanUps ?? [], output);
         foreach (var mark in run.Marks ?? [])
             output.Line($"mark         {mark.Kind}{(mark.StepId is null ? "" : $" at {mark.StepId}")}: {mark.Reason}");
         output.Write(Steps(details.Steps));

@@ -126,6 +126,9 @@ internal sealed record RunDetails(RunRow Run, IReadOnlyList<StepRow> Steps, IRea
     /// <summary>The runs that its steps have asked for.</summary>
     public ChildrenView? Children { get; init; }
 
+    /// <summary>The clean-ups of its steps; null if there are none.</summary>
+    public IReadOnlyList<CleanUpRow>? CleanUps { get; init; }
+
     /// <summary>The effects that may still apply although the run has failed, expired or was cancelled; null for other runs.</summary>
     public IReadOnlyList<EffectInfo>? UncompensatedEffects { get; init; }
 

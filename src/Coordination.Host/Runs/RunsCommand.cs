@@ -215,6 +215,7 @@ internal static class RunsCommand
                     Transcript = await transcript.ReadAsync(invocation, office, details.Run.RunId, cancellationToken),
                     Labels = await LabelReads.OfAsync(office.Views, details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     UncompensatedEffects = await RemainingEffects.OfAsync(office.Effects, details, cancellationToken),
+                    CleanUps = await CleanUps.OfAsync(office.Views, details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     Undo = await office.Tree.UndoAsync(details.Run.RunId, cancellationToken),
                     Rerun = await office.Tree.RerunsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     LockWaits = await office.Locks.WaitsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),

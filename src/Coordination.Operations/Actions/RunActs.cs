@@ -8,6 +8,9 @@ internal sealed record ActRun(Guid RunId, string Tenant, string Name, string Sta
 {
     public DateTimeOffset? ErasedAt { get; init; }
 
+    /// <summary>Whether a step still needs compensation or a clean-up.</summary>
+    public bool HasUncompensated { get; init; }
+
     public bool IsOver => Status is "completed" or "partial" or "failed" or "cancelled" or "expired";
 
     /// <summary>Returns the run with this id, or the run that its submission joined.</summary>
@@ -16,10 +19,11 @@ internal sealed record ActRun(Guid RunId, string Tenant, string Name, string Sta
         var run = Sql.Of(JoinedRuns.Sql, id);
         var erasedAt = Sql.Raw(ErasureTime.Of(reads.Dialect, "run_id"));
         return reads.FindAsync(
-            $"SELECT run_id, tenant, name, status, {erasedAt} AS erased_at FROM coordination.coord_v1_runs WHERE run_id = {run} AND joined_run_id IS NULL",
+            $"SELECT run_id, tenant, name, status, not_compensated, {erasedAt} AS erased_at FROM coordination.coord_v1_runs WHERE run_id = {run} AND joined_run_id IS NULL",
             row => new ActRun(row.Id("run_id"), row.Text("tenant"), row.Text("name"), row.Text("status"))
             {
                 ErasedAt = row.TimeOrNull("erased_at"),
+                HasUncompensated = !row.IsNull("not_compensated"),
             },
             cancellationToken
         );
@@ -95,6 +99,7 @@ internal sealed class UndoRunAct(Reads reads, RunClient runs) : OperationAct
             {
                 _ when run.ErasedAt is { } at => ErasureTime.NoUndo(id, at),
                 "failed" or "cancelled" or "expired" => null,
+                "completed" or "partial" when run.HasUncompensated => null,
                 "completed" or "partial" => $"Run {id} is {run.Status}, so it cannot be compensated.",
                 _ => $"Run {id} is {run.Status}. To compensate it, cancel it.",
             },

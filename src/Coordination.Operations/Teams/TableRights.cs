@@ -11,7 +11,7 @@ namespace Coordination.Operations;
 internal static class TableRights
 {
     /// <summary>Raise this with every change of <see cref="All"/>: <c>migrate</c> renews the teams that have a lower revision.</summary>
-    public const int Revision = 3;
+    public const int Revision = 4;
 
     private const string Own = "written_by = CAST(SESSION_USER AS text)";
 
@@ -78,7 +78,8 @@ internal static class TableRights
         new("effect_journal", "SELECT, INSERT")
         {
             ForAgents = true,
-            Sees = _ => OfOwnStep("effect_journal", sameDirection: true),
+            Sees = _ => OfOwnJournal,
+            Writes = _ => OfOwnStep("effect_journal", sameDirection: true),
             Bounds =
             [
                 .. Times("at"),
@@ -281,6 +282,12 @@ internal static class TableRights
 
     /// <summary>The condition on <c>step_claim</c> that the host gave this work to this agent type and tenant.</summary>
     public const string IsAssigned = "coordination.is_assigned(run_id, step_id, attempt, compensating, agent_type, tenant)";
+
+    // A clean-up reads the journal of its step, whose own claims may have been deleted by then.
+    private const string OfOwnJournal =
+        "EXISTS (SELECT FROM coordination.step_claim c WHERE c.run_id = effect_journal.run_id AND c.step_id = effect_journal.step_id"
+        + " AND CASE WHEN c.compensating = effect_journal.compensating THEN TRUE WHEN c.compensating"
+        + " THEN coordination.is_assigned(c.run_id, c.step_id, effect_journal.attempt, FALSE, c.agent_type, c.tenant) END)";
 
     private const string OfVisibleDecision =
         "EXISTS (SELECT FROM coordination.ballot_decision d WHERE d.ballot_id = decision_use.ballot_id)";

@@ -47,7 +47,7 @@ internal static class ChildRows
         return JsonSerializer.Deserialize(steps, RunJson.Default.ImmutableArrayStepState).FirstOrDefault(step => step.Id == pivot) switch
         {
             { Status: StepStatus.Done } => PivotState.Passed,
-            { InDoubt: true } => PivotState.InDoubt,
+            { HasOwnDoubt: true } => PivotState.InDoubt,
             _ => PivotState.Ahead,
         };
     }

@@ -51,6 +51,15 @@ internal static class ErasedRun
             CalledPastPivot = step.CalledPastPivot,
             ReusedFrom = step.ReusedFrom,
             IsCorrected = step.IsCorrected,
+            CleanUp = step.CleanUp is { } cleanUp
+                ? new()
+                {
+                    Stage = cleanUp.Stage,
+                    CommandContract = cleanUp.CommandContract,
+                    EndedAs = cleanUp.EndedAs,
+                    InDoubt = cleanUp.InDoubt,
+                }
+                : null,
         };
 
     public static RunEnding Of(RunEnding ending) =>
@@ -59,6 +68,7 @@ internal static class ErasedRun
             Outcome = ending.Outcome,
             StopBy = ending.StopBy,
             WindowEndsAt = ending.WindowEndsAt,
+            OnlyCleansUp = ending.OnlyCleansUp,
             Called = ending.Called,
             Standing = ending.Standing,
             Pivot = ending.Pivot,

@@ -74,4 +74,15 @@ internal static class HistoryEvents
     /// <summary>A compensation attempt failed, and another follows.</summary>
     public const string CompensationRetry = "compensation-retry";
     public const string CompensationFailed = "compensation-failed";
+
+    /// <summary>An attempt to clean up a failed or stopped step was dispatched.</summary>
+    public const string CleanUpStarted = "clean-up-started";
+    public const string CleanUpCompleted = "clean-up-completed";
+
+    /// <summary>A clean-up attempt failed, and another follows.</summary>
+    public const string CleanUpRetry = "clean-up-retry";
+    public const string CleanUpFailed = "clean-up-failed";
+
+    /// <summary>An operator has restarted the clean-ups of a run whose completed steps stand.</summary>
+    public const string CleanUpRequested = "clean-up-requested";
 }

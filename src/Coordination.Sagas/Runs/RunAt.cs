@@ -72,6 +72,8 @@ internal sealed record RunAt
                         FailedStep = null,
                         IsEnding = true,
                     };
+            case HistoryEvents.CleanUpRequested:
+                return this with { Steps = [.. Steps.Select(s => s.Status == StepWords.CompensationFailed ? s.BeforeCleanUp() : s)] };
             case HistoryEvents.UndoRequested:
                 return this with
                 {
@@ -79,7 +81,7 @@ internal sealed record RunAt
                     Steps =
                     [
                         .. Steps.Select(s =>
-                            s.Status == StepWords.CompensationFailed
+                            s is { Status: StepWords.CompensationFailed, OwnEnd: null }
                                 ? s with
                                 {
                                     Status = StepWords.Done,
@@ -87,7 +89,8 @@ internal sealed record RunAt
                                     Detail = null,
                                     IncidentId = null,
                                 }
-                                : s
+                            : s.Status == StepWords.CompensationFailed ? s.BeforeCleanUp()
+                            : s
                         ),
                     ],
                 };
@@ -103,9 +106,7 @@ internal sealed record RunAt
                 id,
                 s => s.Waits(StepWords.Dispatched, entry) with { StartedAt = s.StartedAt ?? entry.At }
             ),
-            HistoryEvents.StepSuspended => (
-                EndedAt is null && Said("status") == StepWords.CompensationWait ? this with { Status = "compensating" } : this
-            ).Step(
+            HistoryEvents.StepSuspended => (Said("status") == StepWords.CompensationWait ? Compensating(this[id]) : this).Step(
                 id,
                 s =>
                     (Said("status") is { } status ? s.Waits(status, entry) : s) with
@@ -136,7 +137,14 @@ internal sealed record RunAt
             HistoryEvents.StepSkipped => Step(id, s => s.Ends(StepWords.Skipped, entry) with { Reason = failure.Reason }),
             HistoryEvents.StepStopped => Step(
                 id,
-                s => s.Ends(StepWords.Cancelled, entry) with { Reason = failure.Reason, IncidentId = failure.Incident ?? s.IncidentId }
+                s =>
+                    (
+                        s.Ends(StepWords.Cancelled, entry) with
+                        {
+                            Reason = failure.Reason,
+                            IncidentId = failure.Incident ?? s.IncidentId,
+                        }
+                    ).WithOwnEnd()
             ),
             HistoryEvents.QuestionAsked => Step(
                 id,
@@ -159,10 +167,8 @@ internal sealed record RunAt
                         StartedAt = s.StartedAt ?? entry.At,
                     }
             ),
-            HistoryEvents.StepCompensating => (EndedAt is null ? this with { Status = "compensating" } : this).Step(
-                id,
-                s => s.Waits(StepWords.Compensating, entry) with { UndoTries = s.UndoTries + 1 }
-            ),
+            HistoryEvents.StepCompensating or HistoryEvents.CleanUpStarted => Compensating(this[id])
+                .Step(id, s => s.Waits(StepWords.Compensating, entry) with { UndoTries = s.UndoTries + 1 }),
             HistoryEvents.CompensationRetry => Step(
                 id,
                 s => s.Fails(StepWords.CompensationWait, failure) with { WaitEndsAt = entry.At + Delay(Said("delayMs")) }
@@ -171,14 +177,29 @@ internal sealed record RunAt
             HistoryEvents.CalledPastPivot => Step(id, s => s with { CalledPastPivot = true }),
             HistoryEvents.StepCompensated => Step(id, s => s.Ends(StepWords.Compensated, entry)),
             HistoryEvents.CompensationFailed => Step(id, s => s.Fails(StepWords.CompensationFailed, failure) with { EndedAt = entry.At }),
+            HistoryEvents.CleanUpRetry => Step(
+                id,
+                s => s.CleanUpFails(StepWords.CompensationWait, failure) with { WaitEndsAt = entry.At + Delay(Said("delayMs")) }
+            ),
+            HistoryEvents.CleanUpCompleted => Step(id, s => s.BeforeCleanUp() with { IsCleanedUp = true }),
+            HistoryEvents.CleanUpFailed => Step(id, s => s.CleanUpFails(StepWords.CompensationFailed, failure) with { EndedAt = entry.At }),
             _ => this,
         };
     }
 
+    // A clean-up changes the run's status only if it begins while the run is ending.
+    private RunAt Compensating(StepAt step) =>
+        EndedAt is null && (step.OwnEnd is null || (IsEnding && !StepWords.IsUndone(step.Status)))
+            ? this with
+            {
+                Status = "compensating",
+            }
+            : this;
+
     // A permanent step failure ends the run early, unless the step is optional or the pivot has been passed.
     private RunAt Failed(IPlannedStep planned, (string? Reason, string? Detail, string? Incident) failure, IHistoryEntry entry)
     {
-        var run = Step(planned.StepId, s => s.Fails(StepWords.Failed, failure) with { EndedAt = entry.At });
+        var run = Step(planned.StepId, s => s.Fails(StepWords.Failed, failure).WithOwnEnd() with { EndedAt = entry.At });
         var pivotPassed = run.Steps.Any(step => step.CalledPastPivot || (Plan[step.StepId].Pivot && step.Status == StepWords.Done));
         if (!run.IsEnding && !planned.Optional && !pivotPassed)
             return run with { Status = "compensating", Reason = failure.Reason, FailedStep = planned.StepId, IsEnding = true };

@@ -145,7 +145,7 @@ internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWind
     private static AttemptKey Key(RunState run, string stepId, int attempt, string tenant)
     {
         var compensating = run[stepId].Status == StepStatus.Compensating;
-        var type = compensating ? run.Plan.Steps.First(s => s.Id == stepId).Compensation!.AgentType : run[stepId].AgentType;
+        var type = compensating ? run.CompensationOf(stepId)!.AgentType : run[stepId].AgentType;
         return new AttemptKey(run.RunId, stepId, attempt, compensating, type, tenant);
     }
 
@@ -172,7 +172,7 @@ internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWind
                 action switch
                 {
                     RunAction.Dispatch step => next[step.StepId].AgentType,
-                    RunAction.Compensate undo => next.Plan.Steps.First(s => s.Id == undo.StepId).Compensation!.AgentType,
+                    RunAction.Compensate undo => next.CompensationOf(undo.StepId)!.AgentType,
                     _ => null,
                 }
             )

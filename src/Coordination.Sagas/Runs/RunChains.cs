@@ -130,9 +130,10 @@ internal sealed class RunChains(SqlDialect sql, LoopPolicy loops)
                         or StepStatus.CompensationWait
                         or StepStatus.Compensated
                         or StepStatus.CompensationFailed;
-                var compensation = isCompensating
-                    ? RecentPlans.Read(row.GetString(6)).Steps.First(one => one.Id == stepId).Compensation
-                    : null;
+                var compensation =
+                    isCompensating && step.CleanUp is null
+                        ? RecentPlans.Read(row.GetString(6)).Steps.First(one => one.Id == stepId).Compensation
+                        : null;
                 return new ChainOrigin
                 {
                     RunId = runId,

@@ -15,6 +15,7 @@ namespace Coordination.Sagas.Runs;
         typeof(RunJson.KebabStepStatus),
         typeof(RunJson.KebabCompensationState),
         typeof(RunJson.KebabPivotState),
+        typeof(RunJson.KebabCleanUpStage),
         typeof(Consensus.OrdinalKeys<JsonElement>),
     ]
 )]
@@ -44,6 +45,9 @@ internal sealed partial class RunJson : JsonSerializerContext
 
     internal sealed class KebabCompensationState()
         : JsonStringEnumConverter<CompensationState>(JsonNamingPolicy.KebabCaseLower, allowIntegerValues: false);
+
+    internal sealed class KebabCleanUpStage()
+        : JsonStringEnumConverter<CleanUpStage>(JsonNamingPolicy.KebabCaseLower, allowIntegerValues: false);
 
     internal sealed class KebabPivotState()
         : JsonStringEnumConverter<PivotState>(JsonNamingPolicy.KebabCaseLower, allowIntegerValues: false);

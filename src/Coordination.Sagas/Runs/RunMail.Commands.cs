@@ -70,16 +70,18 @@ internal sealed partial class RunMail
     private static CompensateStep Undo(RunState run, RunAction.Compensate undo)
     {
         var step = run.Plan.Steps.First(s => s.Id == undo.StepId);
-        var plan = step.Compensation!;
+        var (plan, cleanUp) = (run.CompensationOf(step.Id)!, run[step.Id].CleanUp);
         return new CompensateStep
         {
             RunId = run.RunId,
             StepId = undo.StepId,
             Attempt = undo.Attempt,
             AgentType = plan.AgentType,
-            Contract = plan.AgentType == step.AgentType ? TurnContract.Unmark(run[undo.StepId].Contract ?? step.Contract) : null,
+            Contract =
+                cleanUp?.CommandContract
+                ?? (plan.AgentType == step.AgentType ? TurnContract.Unmark(run[undo.StepId].Contract ?? step.Contract) : null),
             Input = plan.Input ?? OwnInput(run, step),
-            Output = run[undo.StepId].Output!.Value,
+            Output = cleanUp is null ? run[undo.StepId].Output!.Value : EmptyObject,
             TimeoutMs = Milliseconds(undo.Timeout),
         };
     }

@@ -15,6 +15,7 @@ namespace Coordination.Sagas.Runs;
 /// its dependents are skipped.</item>
 /// <item>When any other step fails permanently before the pivot is done, or the run is cancelled or its deadline passes, running steps are stopped;
 /// then the completed steps that have a compensation are compensated one at a time, in reverse order, each followed by its child runs.</item>
+/// <item>A step with a clean-up that ends without a result is cleaned up, before any compensation and even if the run goes on.</item>
 /// <item>Once the pivot is done, or a child run has passed its own, nothing is compensated: transient failures are retried until the deadline, a permanent one leaves
 /// the run partial.</item>
 /// <item>Whatever happens, one terminal event is published, at the latest <see cref="RunLimits.ExpiredWindow"/> after the deadline.</item>

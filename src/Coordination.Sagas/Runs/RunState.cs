@@ -62,7 +62,7 @@ public enum StepStatus
     /// <summary>Stopped.</summary>
     Cancelled,
 
-    /// <summary>Completed, and waits for a worker to compensate it.</summary>
+    /// <summary>Waits for a worker to compensate it or, if it did not complete, to clean it up.</summary>
     Compensating,
 
     /// <summary>Its compensation waits for the next attempt or for its locks.</summary>
@@ -135,10 +135,19 @@ public sealed record RunState
     public bool PivotPassed =>
         Steps.Any(s => s.CalledPastPivot is true) || Plan.Steps.Any(s => s.Pivot is true && this[s.Id].Status == StepStatus.Done);
 
+    /// <summary>Whether the completed steps stand: a pivot has been passed, or the run did not end early and only has clean-ups left.</summary>
+    internal bool KeepsResults => Ending is { OnlyCleansUp: true, Outcome: RunStatus.Completed or RunStatus.Partial } || PivotPassed;
+
+    /// <summary>Returns the plan of a step's compensation or clean-up; null if it has neither.</summary>
+    internal CompensationPlan? CompensationOf(string stepId) =>
+        this[stepId] is { CleanUp: not null } step
+            ? new CompensationPlan { AgentType = step.AgentType }
+            : Plan.Steps.First(planned => planned.Id == stepId).Compensation;
+
     /// <summary>Whether the pivot's outcome is unknown. Compensating could be as wrong as continuing, so a person decides.</summary>
     [JsonIgnore]
     internal bool IsPivotInDoubt =>
-        Plan.Steps.Any(s => s.Pivot is true && this[s.Id].InDoubt) || Called.Any(one => one.Pivot == PivotState.InDoubt);
+        Plan.Steps.Any(s => s.Pivot is true && this[s.Id].HasOwnDoubt) || Called.Any(one => one.Pivot == PivotState.InDoubt);
 
     /// <summary>The child runs that are compensated with this run.</summary>
     [JsonIgnore]
@@ -176,6 +185,10 @@ public sealed record RunEnding
 
     /// <summary>When compensation is abandoned. It is set while the run compensates after its end.</summary>
     public DateTimeOffset? UndoUntil { get; init; }
+
+    /// <summary>Whether the run continues only its clean-ups after its end, and compensates nothing.</summary>
+    [JsonInclude]
+    internal bool? OnlyCleansUp { get; init; }
 
     /// <summary>The child runs that existed when compensation began; null until they are loaded.</summary>
     [JsonInclude]
@@ -215,8 +228,8 @@ public sealed record StepState
             StepStatus.Dispatched => $"agent {AgentType}",
             StepStatus.RetryWait => "the next attempt",
             StepStatus.BallotWait => $"ballot {BallotId}",
-            StepStatus.Compensating => "being undone",
-            StepStatus.CompensationWait => "the next attempt to undo it",
+            StepStatus.Compensating => CleanUp is null ? "being undone" : "its clean-up",
+            StepStatus.CompensationWait => CleanUp is null ? "the next attempt to undo it" : "the next attempt of its clean-up",
             _ => null,
         };
 
@@ -364,6 +377,28 @@ public sealed record StepState
     /// <summary>How often it has released its locks because no worker started it.</summary>
     [JsonInclude]
     internal int? LockMisses { get; init; }
+
+    /// <summary>Null unless the step has ended without a result, may have acted, and has a clean-up.</summary>
+    [JsonInclude]
+    internal StepCleanUp? CleanUp { get; init; }
+
+    /// <summary>Whether it has a clean-up that has not completed.</summary>
+    internal bool LacksCleanUp => CleanUp is { Stage: not CleanUpStage.Completed };
+
+    /// <summary>Whether its clean-up continues without an operator.</summary>
+    internal bool AwaitsCleanUp => CleanUp?.Stage is CleanUpStage.Due or CleanUpStage.Started && Status != StepStatus.CompensationFailed;
+
+    /// <summary>Whether it is in doubt apart from its clean-up.</summary>
+    internal bool HasOwnDoubt => CleanUp?.InDoubt ?? InDoubt;
+
+    /// <summary>Returns the step with the failure of its latest attempt. A clean-up's failure does not replace the step's own.</summary>
+    internal StepState WithFailure(string reason, string? detail, string? incidentId) =>
+        this with
+        {
+            Reason = CleanUp is null ? reason : CleanUp.Reason,
+            Detail = CleanUp is null ? detail : StepCleanUp.DetailAfter(CleanUp.Detail, reason, detail),
+            IncidentId = incidentId ?? CleanUp?.IncidentId,
+        };
 
     /// <summary>Whether it waits for its own locks or those of its run, or for the start time before it asks for them.</summary>
     internal bool IsWaitingForLocks => Wait is not null && Status is StepStatus.Pending or StepStatus.CompensationWait;

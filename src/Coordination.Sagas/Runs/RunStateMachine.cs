@@ -45,7 +45,7 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
             Decide(BallotDecided).TransitionToOneOf(Compensating, Completed, Partial, Failed, Expired),
             Decide(TimerDue).TransitionToOneOf(Compensating, Completed, Partial, Failed, Expired),
             Decide(CancelRequested).TransitionToOneOf(Cancelling, Compensating, Cancelled, Failed),
-            Refuse(StepUndone),
+            Decide(StepUndone).TransitionToOneOf(Completed, Partial),
             Refuse(UndoRequested)
         );
 
@@ -57,16 +57,16 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
             Decide(InputRequired).TransitionToOneOf(Compensating, Cancelled, Failed),
             Decide(TimerDue).TransitionToOneOf(Compensating, Cancelled, Failed),
             Decide(CancelRequested).TransitionToOneOf(Compensating, Cancelled, Failed),
+            Decide(StepUndone).TransitionToOneOf(Compensating, Cancelled, Failed),
             Refuse(InputAnswered),
             Refuse(BallotDecided),
-            Refuse(StepUndone),
             Refuse(UndoRequested)
         );
 
         // A failing run ends as Partial if its pivot completes before the run can stop it.
         During(
             Compensating,
-            Decide(StepUndone).TransitionToOneOf(Failed, Cancelled, Expired),
+            Decide(StepUndone).TransitionToOneOf(Failed, Cancelled, Expired, Partial),
             Decide(StepDone).TransitionToOneOf(Partial, Failed, Expired),
             Decide(StepFailed).TransitionToOneOf(Partial, Failed, Cancelled, Expired),
             Decide(InputRequired).TransitionToOneOf(Partial, Failed, Expired),

@@ -19,7 +19,7 @@ internal sealed partial class RunTurn
     private IReadOnlyList<ChildRun> Found()
     {
         needsChildren |= context.Called is null;
-        return context.Called ?? [];
+        return [.. (context.Called ?? []).Where(one => !IsOfCleanUp(one))];
     }
 
     private void LearnOfPivots(IEnumerable<ChildRun> called)
@@ -40,7 +40,7 @@ internal sealed partial class RunTurn
     {
         if (run.Ending!.Called is { IsEmpty: true })
             return;
-        if (run.Ending.Called is null && run.Steps.Any(HasStartedCompensation))
+        if (run.Ending.Called is null && run.Steps.Any(step => step.CleanUp is null && HasStartedCompensation(step)))
         {
             // An earlier release began this compensation, and it did not compensate child runs.
             KeepChildren([]);
@@ -93,7 +93,7 @@ internal sealed partial class RunTurn
     {
         if (run.Ending is not { } ending)
             return;
-        var waits = run.IsActive && !run.PivotPassed && run.Called.Any(one => one.HoldsOthers());
+        var waits = run.IsActive && !run.KeepsResults && run.Called.Any(one => one.HoldsOthers());
         run = run with
         {
             Ending = ending with
@@ -113,12 +113,14 @@ internal sealed partial class RunTurn
 
     private CompensationState Standing() =>
         !run.IsTerminal ? CompensationState.Unfinished
-        : run.PivotPassed ? CompensationState.Done
+        : run.KeepsResults ? CompensationState.Done
         : run.IsActive
-            ? run.Steps.Any(IsBeingCompensated) || run.Called.Any(one => one.HoldsOthers()) || NextToCompensate() is not null
+            ? run.Steps.Any(IsBeingCompensated)
+                || run.Called.Any(one => one.HoldsOthers())
+                || (run.Ending!.OnlyCleansUp is not true && NextToCompensate() is not null)
                     ? CompensationState.Undoing
                 : CompensationState.TriedOn
-        : HasFailedToCompensate || NextToCompensate() is not null ? CompensationState.Left
+        : HasFailedToCompensate || NextToCompensate() is not null || run.Steps.Any(s => s.LacksCleanUp) ? CompensationState.Left
         : CompensatedWork.Of(run).Left.Count > 0 ? CompensationState.InDoubt
         : CompensationState.Undone;
 }

@@ -15,7 +15,17 @@ internal sealed partial class RunTurn
             Record(HistoryEvents.UndoRefused, data: [("by", undo.RequestedBy), ("detail", why)]);
             return;
         }
-        Record(HistoryEvents.UndoRequested, data: [("by", undo.RequestedBy), ("note", undo.Note)]);
+        var onlyCleansUp = !MayBeCompensated;
+        Record(
+            onlyCleansUp ? HistoryEvents.CleanUpRequested : HistoryEvents.UndoRequested,
+            data: [("by", undo.RequestedBy), ("note", undo.Note)]
+        );
+        CleanUpAgain();
+        if (onlyCleansUp)
+        {
+            CleanUpAfterEnd();
+            return;
+        }
         foreach (var step in run.Steps.Where(s => s.Status == StepStatus.CompensationFailed))
         {
             Update(
@@ -24,29 +34,37 @@ internal sealed partial class RunTurn
             );
         }
         var ending = run.Ending ?? new RunEnding { Outcome = run.Status, StopBy = context.Now };
-        run = run with { Ending = ending with { UndoUntil = context.Now + context.Limits.UndoFor } };
-        if (ending.Called is null)
+        var hasStoppedChildren = ending.Called is not null && !run.KeepsResults;
+        run = run with { Ending = ending with { UndoUntil = context.Now + context.Limits.UndoFor, OnlyCleansUp = null } };
+        if (!hasStoppedChildren)
             actions.Add(new RunAction.StopChildren(StepId: null, Called: true, Force: false));
         else
             CompensateChildrenAgain();
         ContinueEnding();
     }
 
+    /// <summary>A run that has not ended early is compensated only with its parent.</summary>
+    private bool MayBeCompensated => !run.PivotPassed && (context.IsCompensatedWithParent || (run.Ending is not null && !run.KeepsResults));
+
     private string? WhyNotCompensated() =>
         !run.IsTerminal ? $"the run is {RunJson.NameOf(run.Status)}: cancel it to compensate its completed steps"
-        : run.IsActive ? "the run is already being compensated"
-        : run.PivotPassed || (run.Ending is null && !context.IsCompensatedWithParent)
-            ? $"the run is {RunJson.NameOf(run.Status)}: its completed steps can no longer be compensated"
+        // A parent's request must not be lost because the run still cleans up.
+        : run.IsActive && !(run.KeepsResults && MayBeCompensated) ? "the run is already being compensated"
+        : run.Steps.Any(s => s.LacksCleanUp) ? null
+        : !MayBeCompensated ? $"the run is {RunJson.NameOf(run.Status)}: its completed steps can no longer be compensated"
         : context.IsCompensatedWithParent || HasFailedToCompensate || NextToCompensate() is not null ? null
         : "nothing is left to compensate";
 
     private void ContinueCompensation()
     {
-        if (!run.PivotPassed && NextToCompensate() is { } next)
+        var compensates = run.Ending!.OnlyCleansUp is not true;
+        if (NextToCleanUp() is { } ended)
+            StartCleanUp(ended);
+        else if (compensates && !run.PivotPassed && NextToCompensate() is { } next)
             Undo(next);
         else if (
             !run.Steps.Any(s => s.Status == StepStatus.CompensationWait)
-            && !run.Called.Any(one => one.Standing == CompensationState.TriedOn)
+            && !(compensates && run.Called.Any(one => one.Standing == CompensationState.TriedOn))
         )
             EndCompensation();
     }
@@ -54,6 +72,8 @@ internal sealed partial class RunTurn
     private void EndCompensation()
     {
         run = run with { Ending = run.Ending! with { UndoUntil = null } };
+        if (run.Ending.OnlyCleansUp is true)
+            return;
         Record(
             HistoryEvents.UndoEnded,
             data:
@@ -62,7 +82,8 @@ internal sealed partial class RunTurn
                     "left",
                     string.Join(
                         ", ",
-                        run.Steps.Where(s => NeedsCompensation(s) || CompensatedWork.HasUncompensatedChild(run, s)).Select(s => s.Id)
+                        run.Steps.Where(s => NeedsCompensation(s) || s.LacksCleanUp || CompensatedWork.HasUncompensatedChild(run, s))
+                            .Select(s => s.Id)
                     )
                         is { Length: > 0 } left
                         ? left
@@ -79,8 +100,10 @@ internal sealed partial class RunTurn
     public void DoubtSettled(InputAnswered answer)
     {
         var step = At(answer.StepId);
-        var unknown = EffectsOf(step, HasStartedCompensation(step)).Unknown;
-        Update(step.Id, s => s with { InDoubt = unknown.Any(key => !answer.QuestionId.Contains(key, StringComparison.Ordinal)) });
+        bool HasOtherDoubt(bool compensating) =>
+            EffectsOf(step, compensating).Unknown.Any(key => !answer.QuestionId.Contains(key, StringComparison.Ordinal));
+        var cleanUp = step.CleanUp is { } known ? known with { InDoubt = HasOtherDoubt(compensating: false) } : null;
+        Update(step.Id, s => s with { CleanUp = cleanUp, InDoubt = HasOtherDoubt(HasStartedCompensation(step)) });
         Record(HistoryEvents.DoubtSettled, answer.StepId, data: [("question", answer.QuestionId), ("by", answer.AnsweredBy)]);
     }
 }

@@ -26,7 +26,7 @@ internal sealed partial class RunTurn
     {
         var effects = EffectsOf(step, compensating);
         // Only its agent knows whether a successful call was the point of no return, or returned a refusal.
-        var mayHavePassedPivot = plan[step.Id].Pivot is true && effects.HasSucceeded && declaredFailed != step.Id;
+        var mayHavePassedPivot = plan[step.Id].Pivot is true && step.CleanUp is null && effects.HasSucceeded && declaredFailed != step.Id;
         // An earlier attempt reported the doubt, and a later one has continued from the same journal.
         var isOutdated = effects.HasJournal && step is { Reason: ReasonCode.InDoubt, QuestionId: { } question } && !IsDoubt(question);
         Update(step.Id, s => s with { InDoubt = effects.Unknown.Count > 0 || mayHavePassedPivot || (s.InDoubt && !isOutdated) });
@@ -38,8 +38,8 @@ internal sealed partial class RunTurn
         actions.Add(new RunAction.CancelStep(step.Id, step.Attempt, agentType, Force: true));
         var effects = EffectsOf(step, step.Status == StepStatus.Compensating);
         var isKnown = effects is { EndedWithoutWorker: true, Unknown.Count: 0 } && (effects.HasJournal || step.Wait is not null);
-        // The run lists such a step as not compensated.
-        var isHalfDone = effects.HasSucceeded && plan[step.Id].Compensation is not null;
+        // The run lists such a step as not compensated, unless it cleans up.
+        var isHalfDone = effects is { HasSucceeded: true, CleanedUpBy: null } && plan[step.Id].Compensation is not null;
         Update(step.Id, s => s with { InDoubt = !isKnown || isHalfDone || HasDoubtOutsideJournal(s) });
     }
 

@@ -19,10 +19,17 @@ internal sealed partial class RunTurn
             CompensationFailed(step.Id, FailureClass.Permanent, ReasonCode.ContractInvalid, fault, incidentId: null);
             return;
         }
-        Update(message.StepId, s => s with { Status = StepStatus.Compensated, InDoubt = false, WaitEndsAt = null, EndedAt = context.Now });
-        Record(HistoryEvents.StepCompensated, message.StepId, message.Attempt);
+        if (step.CleanUp is null)
+        {
+            Update(step.Id, s => s with { Status = StepStatus.Compensated, InDoubt = false, WaitEndsAt = null, EndedAt = context.Now });
+            Record(HistoryEvents.StepCompensated, step.Id, message.Attempt);
+        }
+        else
+        {
+            CleanUpCompleted(step);
+        }
         WriteRecords(step, message.Records);
-        ContinueEnding();
+        Advance();
     }
 
     public void CompensationFailed(
@@ -61,17 +68,15 @@ internal sealed partial class RunTurn
         else
         {
             Over(id, StepStatus.CompensationFailed, reason, detail, incidentId);
-            Record(
-                HistoryEvents.CompensationFailed,
-                id,
-                At(id).Attempt,
-                [("reason", reason), ("detail", detail), ("incident", incidentId)]
-            );
+            Record(FailureEventOf(At(id)), id, At(id).Attempt, [("reason", reason), ("detail", detail), ("incident", incidentId)]);
         }
-        ContinueEnding();
+        Advance();
     }
 
-    private RetryPolicy CompensationPolicyOf(string id) => plan[id].Compensation!.Retry ?? context.Limits.DefaultRetry;
+    private static string FailureEventOf(StepState step) =>
+        step.CleanUp is null ? HistoryEvents.CompensationFailed : HistoryEvents.CleanUpFailed;
+
+    private RetryPolicy CompensationPolicyOf(string id) => run.CompensationOf(id)!.Retry ?? context.Limits.DefaultRetry;
 
     /// <summary>Whether the step's compensation has exhausted its retry policy and is being retried in the background.</summary>
     private bool IsDeferred(StepState step) =>
@@ -94,17 +99,16 @@ internal sealed partial class RunTurn
         Update(
             id,
             s =>
-                s with
+                s.WithFailure(reason, detail, incidentId) with
                 {
                     Status = status,
-                    Reason = reason,
-                    Detail = detail,
-                    IncidentId = incidentId,
                     Question = null,
                     WaitEndsAt = null,
                     EndedAt = context.Now,
                 }
         );
+        if (status != StepStatus.CompensationFailed)
+            NoteCleanUp(At(id));
     }
 
     /// <summary>Fails a step permanently.</summary>
@@ -167,7 +171,7 @@ internal sealed partial class RunTurn
         var isLeft =
             !run.PivotPassed
             && (
-                run.Steps.Any(s => s.Status is StepStatus.Compensating or StepStatus.CompensationWait)
+                run.Steps.Any(s => s is { Status: StepStatus.Compensating or StepStatus.CompensationWait, CleanUp: null })
                 || NextToCompensate() is not null
                 || run.Called.Any(one => one.HoldsOthers() || one.Standing == CompensationState.TriedOn)
             );
@@ -176,7 +180,10 @@ internal sealed partial class RunTurn
             run = run with { Reason = ReasonCode.CompensationFailed };
         Finish(hasFailed ? RunStatus.Failed : OutcomeSoFar);
         if (!isLeft || run.IsPivotInDoubt)
+        {
+            CleanUpAfterEnd();
             return;
+        }
         run = run with { Ending = run.Ending! with { UndoUntil = context.Now + context.Limits.UndoFor } };
         ContinueEnding();
     }
@@ -186,8 +193,8 @@ internal sealed partial class RunTurn
         run is { PivotPassed: true, Ending.Outcome: RunStatus.Failed } ? RunStatus.Partial : run.Ending!.Outcome;
 
     private bool HasFailedToCompensate =>
-        run.Steps.Any(s => s.Status == StepStatus.CompensationFailed)
-        || (!run.PivotPassed && run.Called.Any(one => one.Standing == CompensationState.Left));
+        run.Steps.Any(s => s is { Status: StepStatus.CompensationFailed, CleanUp: null })
+        || (!run.KeepsResults && run.Called.Any(one => one.Standing == CompensationState.Left));
 
     private void GiveUpCompensation()
     {
@@ -199,17 +206,15 @@ internal sealed partial class RunTurn
             Update(
                 step.Id,
                 s =>
-                    s with
+                    s.WithFailure(ReasonCode.DeadlineExceeded, step.CleanUp is null ? "not compensated in time" : null, s.IncidentId) with
                     {
                         Status = StepStatus.CompensationFailed,
                         InDoubt = s.InDoubt || s.Status == StepStatus.Compensating,
-                        Reason = ReasonCode.DeadlineExceeded,
-                        Detail = "not compensated in time",
                         WaitEndsAt = null,
                         EndedAt = context.Now,
                     }
             );
-            Record(HistoryEvents.CompensationFailed, step.Id, step.Attempt, [("reason", ReasonCode.DeadlineExceeded)]);
+            Record(FailureEventOf(step), step.Id, step.Attempt, [("reason", ReasonCode.DeadlineExceeded)]);
         }
         GiveUpChildren();
     }
@@ -271,7 +276,7 @@ internal sealed partial class RunTurn
         }
     }
 
-    /// <summary>Continues an early end: waits for running steps, or else compensates the latest work, or else finishes.</summary>
+    /// <summary>Continues an early end: waits for running steps, or else cleans up, or else compensates the latest work, or else finishes.</summary>
     private void ContinueEnding()
     {
         ReleaseUnneeded();
@@ -280,25 +285,34 @@ internal sealed partial class RunTurn
         var wasInDoubt = run.IsPivotInDoubt;
         PollChildren();
         // Whether a child run passes its pivot is known only when it has ended. Compensate nothing before that.
-        if (!run.PivotPassed && run.Called.Any(one => one.HoldsOthers()))
+        if (!run.KeepsResults && run.Called.Any(one => one.HoldsOthers()))
             return;
         if (run.IsTerminal)
         {
-            if (run.IsPivotInDoubt && !wasInDoubt)
-                EndCompensation();
-            else
+            if (!run.IsPivotInDoubt || wasInDoubt)
                 ContinueCompensation();
+            else if (run.Steps.Any(s => s.AwaitsCleanUp))
+                CleanUpAfterEnd();
+            else
+                EndCompensation();
             return;
         }
-        if (run.PivotPassed)
+        if (NextToCleanUp() is { } ended)
+        {
+            run = run with { Status = RunStatus.Compensating };
+            StartCleanUp(ended);
+        }
+        else if (run.PivotPassed)
         {
             // The pivot was done before it could be stopped.
             Finish(OutcomeSoFar);
+            CleanUpAfterEnd();
         }
         else if (run.IsPivotInDoubt)
         {
             run = run with { Reason = ReasonCode.InDoubt };
             Finish(run.Ending!.Outcome);
+            CleanUpAfterEnd();
         }
         else if (NextToCompensate() is { } next)
         {
@@ -315,7 +329,7 @@ internal sealed partial class RunTurn
     {
         if (!HoldsLocks(id, undo: true))
             return;
-        var undo = plan[id].Compensation!;
+        var undo = run.CompensationOf(id)!;
         // An oversized command would roll back this decision and every later one, so the run would never end.
         if (UndoBytes(id, undo) is var bytes && bytes > context.Limits.MaxCompensationBytes)
         {
@@ -330,11 +344,11 @@ internal sealed partial class RunTurn
         }
         var sent = NextAttempt(id, StepStatus.Compensating, TimeoutOf(undo.TimeoutMs), run.LatestUndo(context.Limits));
         actions.Add(CompensateCommand(sent));
-        Record(HistoryEvents.StepCompensating, id, sent.Attempt);
+        Record(sent.CleanUp is null ? HistoryEvents.StepCompensating : HistoryEvents.CleanUpStarted, id, sent.Attempt);
     }
 
     private RunAction.Compensate CompensateCommand(StepState step) =>
-        new(step.Id, step.Attempt, TimeoutOf(plan[step.Id].Compensation!.TimeoutMs));
+        new(step.Id, step.Attempt, TimeoutOf(run.CompensationOf(step.Id)!.TimeoutMs));
 
     private const string NotBegun = "no worker had started it";
 

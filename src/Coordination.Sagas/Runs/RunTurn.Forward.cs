@@ -33,13 +33,27 @@ internal sealed partial class RunTurn
         }
         if (run.Ending is not null)
             ContinueEnding();
+        else if (NextToCleanUp() is { } ended)
+        {
+            StartCleanUp(ended);
+            // A clean-up that fails at once has advanced the run itself.
+            if (At(ended.Id).Status != StepStatus.CompensationFailed)
+                Advance();
+        }
         else if (
             !run.Steps.Any(s =>
                 s.IsWaitingForLocks
+                || IsBeingCompensated(s)
                 || s.Status is StepStatus.Dispatched or StepStatus.RetryWait or StepStatus.InputWait or StepStatus.BallotWait
             )
         )
-            Finish(run.Steps.All(s => s.Status == StepStatus.Done || IsOneOfSeveral(s)) ? RunStatus.Completed : RunStatus.Partial);
+            FinishForward();
+    }
+
+    private void FinishForward()
+    {
+        Finish(run.Steps.All(s => s.Status == StepStatus.Done || IsOneOfSeveral(s)) ? RunStatus.Completed : RunStatus.Partial);
+        CleanUpAfterEnd();
     }
 
     public void StepCompleted(StepCompleted message)

@@ -101,7 +101,7 @@ internal sealed partial class RunTurn
             Records = asked.Records.IsEmpty ? null : asked.Records,
             Scope = scope?.Path ?? "",
             Path = $"{scope?.Path}{run.RunId:N}{(undo ? '!' : ':')}{id}/",
-            AgentType = undo ? plan[id].Compensation!.AgentType : plan[id].AgentType,
+            AgentType = undo ? run.CompensationOf(id)!.AgentType : plan[id].AgentType,
             Undo = undo,
             AskedAt = context.Now,
         };

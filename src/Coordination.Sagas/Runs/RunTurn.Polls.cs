@@ -49,7 +49,7 @@ internal sealed partial class RunTurn
                 LookAgain(step, end);
                 break;
             default:
-                var agentType = compensating ? plan[step.Id].Compensation!.AgentType : plan[step.Id].AgentType;
+                var agentType = compensating ? run.CompensationOf(step.Id)!.AgentType : plan[step.Id].AgentType;
                 actions.Add(new RunAction.CancelStep(step.Id, step.Attempt, agentType, Force: true));
                 Unanswered(
                     step.Id,
@@ -73,7 +73,7 @@ internal sealed partial class RunTurn
     }
 
     private TimeSpan TimeOf(StepState step) =>
-        TimeoutOf(step.Status == StepStatus.Compensating ? plan[step.Id].Compensation!.TimeoutMs : plan[step.Id].TimeoutMs);
+        TimeoutOf(step.Status == StepStatus.Compensating ? run.CompensationOf(step.Id)!.TimeoutMs : plan[step.Id].TimeoutMs);
 
     private void LookAgain(StepState step, DateTimeOffset at) =>
         Update(step.Id, s => s.LookBy is null ? s with { LookAt = at } : s with { LookBy = WithinStartLimit(s, at) });

@@ -60,19 +60,12 @@ internal sealed partial class RunTurn
     {
         var step = Update(
             id,
-            s =>
-                s with
-                {
-                    Status = wait,
-                    Failures = failures,
-                    Reason = reason,
-                    Detail = detail,
-                    IncidentId = incidentId,
-                    WaitEndsAt = context.Now + delay,
-                }
+            s => s.WithFailure(reason, detail, incidentId) with { Status = wait, Failures = failures, WaitEndsAt = context.Now + delay }
         );
         Record(
-            wait == StepStatus.RetryWait ? HistoryEvents.StepRetry : HistoryEvents.CompensationRetry,
+            wait == StepStatus.RetryWait ? HistoryEvents.StepRetry
+                : step.CleanUp is null ? HistoryEvents.CompensationRetry
+                : HistoryEvents.CleanUpRetry,
             id,
             step.Attempt,
             [("reason", reason), ("detail", detail), ("incident", incidentId), ("delayMs", $"{delay.TotalMilliseconds:0}")]
@@ -98,7 +91,9 @@ internal sealed partial class RunTurn
     public bool IsForAnother(StepFailed failed)
     {
         var (step, isCompensation) = (plan[failed.StepId], At(failed.StepId).Status == StepStatus.Compensating);
-        var mayRedispatch = isCompensation ? step.Compensation!.AgentType == step.AgentType : run.Ending is null;
+        var mayRedispatch = isCompensation
+            ? At(step.Id).CleanUp is null && step.Compensation!.AgentType == step.AgentType
+            : run.Ending is null;
         if (failed.Contract is not { } unread || !mayRedispatch || step.Contract is not null)
             return false;
         ImmutableArray<string> all = [.. At(failed.StepId).Unread ?? [], unread];

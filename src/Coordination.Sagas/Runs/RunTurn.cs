@@ -136,6 +136,10 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
         fired = timer;
         switch (kind)
         {
+            // Only clean-ups are left, and their delay must not undo the run's work.
+            case RunTimerKind.Deadline when run.Ending is null && run.Steps.All(s => s.EndedAt is not null):
+                FinishForward();
+                break;
             case RunTimerKind.Deadline:
                 DeadlinePassed();
                 break;
@@ -250,6 +254,8 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
             changed = changed with { QuestionEndsAt = null };
         if (changed is { ResumesAt: not null, Status: not StepStatus.InputWait })
             changed = changed with { ResumesAt = null };
+        if (changed is { CleanUp.InDoubt: true, InDoubt: false })
+            changed = changed with { InDoubt = true };
         if (changed.Carried is not null && HasWithdrawnQuestion(changed))
             changed = changed with { Carried = null, Question = null };
         run = run with { Steps = run.Steps.SetItem(plan.PositionOf(id), changed) };

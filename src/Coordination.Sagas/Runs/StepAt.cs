@@ -45,6 +45,11 @@ internal sealed record StepAt
     /// <summary>Whether a child run of this step has passed its pivot.</summary>
     public bool CalledPastPivot { get; init; }
 
+    /// <summary>How the step ended without a result; null if it has not. Any later attempt belongs to its clean-up.</summary>
+    public (string Status, string? Detail, string? IncidentId)? OwnEnd { get; init; }
+
+    public bool IsCleanedUp { get; init; }
+
     /// <summary>What the step waits for, in the wording of the run's row, as far as the history records it.</summary>
     public string? WaitingOn =>
         Status switch
@@ -55,8 +60,8 @@ internal sealed record StepAt
             StepWords.RetryWait => "the next attempt",
             StepWords.InputWait => $"an answer to '{QuestionId}'",
             StepWords.BallotWait => $"ballot {BallotId}",
-            StepWords.Compensating => "being undone",
-            StepWords.CompensationWait => "the next attempt to undo it",
+            StepWords.Compensating => OwnEnd is null ? "being undone" : "its clean-up",
+            StepWords.CompensationWait => OwnEnd is null ? "the next attempt to undo it" : "the next attempt of its clean-up",
             _ => null,
         };
 
@@ -79,6 +84,16 @@ internal sealed record StepAt
             QuestionId = null,
             WaitEndsAt = null,
         };
+
+    internal StepAt CleanUpFails(string status, (string? Reason, string? Detail, string? Incident) failure) =>
+        Fails(
+            status,
+            (Reason, StepCleanUp.DetailAfter(OwnEnd?.Detail, failure.Reason, failure.Detail), failure.Incident ?? OwnEnd?.IncidentId)
+        );
+
+    internal StepAt WithOwnEnd() => this with { OwnEnd = (Status, Detail, IncidentId) };
+
+    internal StepAt BeforeCleanUp() => OwnEnd is var (status, detail, incident) ? Fails(status, (Reason, detail, incident)) : this;
 
     internal StepAt Ends(string status, IHistoryEntry entry) =>
         this with

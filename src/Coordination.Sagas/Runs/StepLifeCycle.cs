@@ -17,10 +17,12 @@ internal static class StepLifeCycle
             InputWait => [Dispatched, Failed, Cancelled],
             BallotWait => [Dispatched, Pending, Done, Failed, Cancelled],
             Done => [Compensating, CompensationWait, CompensationFailed],
-            Compensating => [Compensated, CompensationWait, CompensationFailed],
+            // A clean-up has the statuses of a compensation, and then returns the step to the status with which it had ended.
+            Failed or Cancelled => [Compensating, CompensationWait, CompensationFailed],
+            Compensating => [Compensated, CompensationWait, CompensationFailed, Failed, Cancelled],
             CompensationWait => [Compensating, CompensationFailed],
-            // An operator can request a failed compensation again.
-            CompensationFailed => [Done],
+            // An operator can request a failed compensation or clean-up again.
+            CompensationFailed => [Done, Failed, Cancelled],
             _ => [],
         };
 }

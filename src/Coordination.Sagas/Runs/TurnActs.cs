@@ -90,14 +90,16 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
 
     private static JsonElement? Parse(string? json) => json is null ? null : UntrustedJson.Parse(Encoding.UTF8.GetBytes(json));
 
-    /// <summary>Of too many effects, it reads the latest of those that do harm if they are repeated.</summary>
+    /// <summary>Includes the effects of a clean-up. Of too many effects, it reads the latest of those that do harm if they are repeated.</summary>
     private ValueTask<IReadOnlyList<(string Key, TurnAct Act)>> EffectsAsync() =>
         work.QueryAsync(
             $"""
             SELECT * FROM (
               SELECT effect_key, tool, status, scope, created_at, row_number() OVER (ORDER BY class = 'idempotent', created_at DESC) AS place
               FROM coordination.effect
-              WHERE run_id = {runId} AND NOT compensating AND class <> 'pure' AND status NOT IN ('failed', 'retryable', 'notdone')) AS standing
+              WHERE run_id = {runId} AND class <> 'pure' AND status NOT IN ('failed', 'retryable', 'notdone')
+                AND (NOT compensating OR EXISTS (
+                  SELECT 1 FROM coordination.run_history h WHERE h.run_id = {runId} AND h.type = {HistoryEvents.CleanUpStarted}))) AS standing
             WHERE place <= {Limit} ORDER BY place < {Limit}, created_at, effect_key
             """,
             row =>
@@ -115,9 +117,9 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
     private ValueTask<IReadOnlyList<Entry>> RecordsAsync(List<string> keys) =>
         work.QueryAsync(
             $"""
-            SELECT kind, tool, effect_key, args_hash, args, result FROM coordination.effect_journal
-            WHERE run_id = {runId} AND NOT compensating
-              AND (effect_key {keys:in} OR (result IS NOT NULL AND kind IN ({JournalKind.Intent}, {JournalKind.Decision})))
+            SELECT kind, tool, effect_key, args_hash, args, CASE WHEN NOT compensating THEN result END AS result FROM coordination.effect_journal
+            WHERE run_id = {runId}
+              AND (effect_key {keys:in} OR (NOT compensating AND result IS NOT NULL AND kind IN ({JournalKind.Intent}, {JournalKind.Decision})))
             ORDER BY seq
             """,
             row => new Entry(

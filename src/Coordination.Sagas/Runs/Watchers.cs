@@ -44,6 +44,6 @@ internal static class Watchers
         var undoes =
             message is StepCompensated
             || (message is not StepCompleted && step.Status is StepStatus.Compensating or StepStatus.CompensationWait);
-        return undoes ? run.Plan.Steps.First(planned => planned.Id == step.Id).Compensation?.AgentType ?? step.AgentType : step.AgentType;
+        return undoes ? run.CompensationOf(step.Id)?.AgentType ?? step.AgentType : step.AgentType;
     }
 }

@@ -21,3 +21,18 @@ public interface ICompensatingAgent<TInput, TOutput> : IAgent<TInput, TOutput>
     /// <summary>Compensates a completed step, given its input and output. It may be called again after a crash, so it must be idempotent.</summary>
     Task CompensateAsync(TInput input, TOutput output, AgentContext context, CancellationToken cancellationToken);
 }
+
+/// <summary>An agent that releases what a step has reserved if that step is cancelled, expires or fails. A <c>finally</c> block cannot do that.</summary>
+/// <typeparam name="TInput">The input of the agent's steps.</typeparam>
+public interface ICleanUpAgent<TInput>
+{
+    /// <summary>
+    /// Cleans up a step that has made effects and has ended without a result. It is replayed and retried like a compensation, so make every side effect through
+    /// <paramref name="context"/>.
+    /// </summary>
+    /// <param name="input">The step's input.</param>
+    /// <param name="effects">What the step has done, or may have done.</param>
+    /// <param name="context">The clean-up's own context. Its effects have other keys than the step's.</param>
+    /// <param name="cancellationToken">Stops this attempt of the clean-up. The step's cancellation does not fire it.</param>
+    Task CleanUpAsync(TInput input, PerformedEffects effects, AgentContext context, CancellationToken cancellationToken);
+}

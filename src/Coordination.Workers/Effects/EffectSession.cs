@@ -99,6 +99,7 @@ internal sealed partial class EffectSession
         await ledger.ResumeAsync(cancellationToken);
         Failures.Restore(Resumed, Find);
         StartHistory();
+        ledger.NoteCleanUpOfEarlierEffects();
     }
 
     /// <summary>Waits for calls in flight and flushes the journal, so that nothing happens after the reply and all that it depends on is stored.</summary>

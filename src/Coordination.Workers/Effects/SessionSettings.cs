@@ -72,6 +72,12 @@ internal sealed record SessionSettings
     /// <summary>The last gates, which hold something that is shared with other attempts. Nothing waits between them and the intent.</summary>
     public IReadOnlyList<ICallGate> Gates { get; init; } = [];
 
+    /// <summary>The agent's contract, if the command executes a step and the agent has a clean-up.</summary>
+    public string? CleanedUpBy { get; init; }
+
+    /// <summary>Loads the journal of the step that a clean-up belongs to. Only a clean-up calls it.</summary>
+    public Func<CancellationToken, Task<IReadOnlyList<JournalRecord>>>? LoadStepJournal { get; init; }
+
     /// <summary>Set while a test replays an exported step.</summary>
     public IOfflineReplay? Offline { get; init; }
 

@@ -21,6 +21,7 @@ internal static class AgentInvocation
             reply = command switch
             {
                 ExecuteCommand step => await ExecuteAsync(agent, step, context, effects, services, stop),
+                CompensateCommand undo when CleanUpContract.IsCleanUp(undo) => await CleanUpAsync(agent, undo, context, services, stop),
                 CompensateCommand undo => await context.RunAsync(() => UndoAsync(agent, undo, context, services, stop)),
                 VoteCommand vote => await VoteAsync(agent, vote, context, effects, services, stop),
                 _ => throw new ArgumentOutOfRangeException(nameof(command)),
@@ -137,6 +138,22 @@ internal static class AgentInvocation
     {
         await agent.Adapter.CompensateAsync(services, command.Input, command.Output ?? default, context, stop);
         return StepReply.Compensated(command);
+    }
+
+    private static async Task<StepReply> CleanUpAsync(
+        AgentRegistration agent,
+        CompensateCommand command,
+        StepContext context,
+        IServiceProvider services,
+        CancellationToken stop
+    )
+    {
+        var effects = await context.Session.EffectsToCleanUpAsync();
+        return await context.RunAsync(async () =>
+        {
+            await agent.Adapter.CleanUpAsync(services, command.Input, effects, context, stop);
+            return StepReply.Compensated(command);
+        });
     }
 
     private static async Task<StepReply> VoteAsync(

@@ -54,7 +54,13 @@ internal sealed class ClaimJournal(
             return [];
         }
 
-        var (runId, stepId, compensating) = (Claim.Command.RunId, Claim.Command.StepId, Claim.Command.Compensating);
+        return await LoadAsync(Claim.Command.Compensating, cancellationToken);
+    }
+
+    /// <summary>Loads the journal of the claim's step, or that of its compensation.</summary>
+    public async Task<IReadOnlyList<JournalRecord>> LoadAsync(bool compensating, CancellationToken cancellationToken)
+    {
+        var (runId, stepId) = (Claim.Command.RunId, Claim.Command.StepId);
         var records = await cache.LoadAsync(
             (runId, stepId, compensating),
             first => CertainlyAsync(() => reader.OfStepAsync(runId, stepId, compensating, first, cancellationToken))

@@ -82,6 +82,8 @@ internal sealed class EffectSessions(
                 Answers = (claim.Command as ExecuteCommand)?.Answers ?? ExecuteCommand.NoAnswers,
                 TraceContent = attempt.Agent.Options.TraceContent,
                 LogEffectValues = options.LogEffectValues,
+                CleanedUpBy = claim.Command is ExecuteCommand && attempt.Agent.Adapter.CleansUp ? attempt.Agent.Contract : null,
+                LoadStepJournal = token => records.LoadAsync(compensating: false, token),
                 Gates = [budget],
                 Spending = budget,
                 Backends = new BackendAccess(backends, backendMetrics, claim.Id, attempt.Agent.Slots),

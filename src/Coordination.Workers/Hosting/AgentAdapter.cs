@@ -11,6 +11,8 @@ internal abstract class AgentAdapter
 {
     public abstract bool Compensates { get; }
 
+    public virtual bool CleansUp => false;
+
     /// <summary>The schemas to announce; null if the adapter has no input and output types.</summary>
     public virtual ContractSchemas? Schemas => null;
 
@@ -28,6 +30,29 @@ internal abstract class AgentAdapter
         AgentContext context,
         CancellationToken cancellationToken
     );
+
+    /// <summary>Only an adapter that <see cref="CleansUp"/> is given a clean-up.</summary>
+    public virtual Task CleanUpAsync(
+        IServiceProvider services,
+        JsonElement input,
+        PerformedEffects effects,
+        AgentContext context,
+        CancellationToken cancellationToken
+    ) => throw new NotSupportedException();
+
+    /// <summary>Whether a class has a clean-up for steps with this input.</summary>
+    /// <exception cref="ArgumentException">Its clean-up takes another input, and would never be called.</exception>
+    public static bool HasCleanUp(Type agent, Type input)
+    {
+        var wanted = typeof(ICleanUpAgent<>).MakeGenericType(input);
+        var other = Array.Find(
+            agent.GetInterfaces(),
+            one => one != wanted && one.IsGenericType && one.GetGenericTypeDefinition() == typeof(ICleanUpAgent<>)
+        );
+        return other is null
+            ? agent.IsAssignableTo(wanted)
+            : throw new ArgumentException($"{agent.Name} implements {NameOf(other)}, but its steps need {NameOf(wanted)}.", nameof(agent));
+    }
 
     /// <summary>Reads a step's input, and the output of a step to compensate, without calling the agent.</summary>
     /// <exception cref="PermanentFailure">A value does not fit its type.</exception>
@@ -49,6 +74,7 @@ internal abstract class AgentAdapter
         }
 
         var types = shapes[0].GetGenericArguments();
+        _ = HasCleanUp(agent, types[0]);
         return (AgentAdapter)Activator.CreateInstance(typeof(AgentAdapter<,,>).MakeGenericType(agent, types[0], types[1]))!;
     }
 
@@ -91,6 +117,8 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
     where TAgent : class, IAgent<TInput, TOutput>
 {
     public override bool Compensates => typeof(TAgent).IsAssignableTo(typeof(ICompensatingAgent<TInput, TOutput>));
+
+    public override bool CleansUp { get; } = typeof(TAgent).IsAssignableTo(typeof(ICleanUpAgent<TInput>));
 
     public override ContractSchemas Schemas =>
         field ??= new()
@@ -140,6 +168,14 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
         var agent = (ICompensatingAgent<TInput, TOutput>)Resolve(services);
         await agent.CompensateAsync(typedInput, typedOutput, context, cancellationToken);
     }
+
+    public override Task CleanUpAsync(
+        IServiceProvider services,
+        JsonElement input,
+        PerformedEffects effects,
+        AgentContext context,
+        CancellationToken cancellationToken
+    ) => ((ICleanUpAgent<TInput>)Resolve(services)).CleanUpAsync(ReadInput(input, ReadRules.Strict), effects, context, cancellationToken);
 
     public override void Read(JsonElement input, bool validatesNested, JsonElement? output = null)
     {

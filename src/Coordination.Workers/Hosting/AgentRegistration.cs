@@ -8,7 +8,15 @@ namespace Coordination.Workers;
 internal sealed partial class AgentRegistration : IClaimTaker
 {
     public IEnumerable<string> Contracts =>
-        BodyContract.SpokenBy(Contract).Union(BodyContract.SpokenBy(TurnContract.Mark(Contract)), StringComparer.Ordinal);
+        BodyContract
+            .SpokenBy(Contract)
+            .Union(BodyContract.SpokenBy(TurnContract.Mark(Contract)), StringComparer.Ordinal)
+            .Union(CleanUpContracts, StringComparer.Ordinal);
+
+    /// <summary>As with a compensation, the agent also cleans up for a contract that it names among the definitions from which it continues.</summary>
+    private IEnumerable<string> CleanUpContracts =>
+        Adapter.CleansUp ? Options.ContinuesFrom.Where(BodyContract.IsId).Prepend(Contract).Select(CleanUpContract.Of) : [];
+
     public IEnumerable<string> Definitions =>
         Options
             .ContinuesFrom.Prepend(Definition)
@@ -161,7 +169,9 @@ internal sealed partial class AgentRegistration : IClaimTaker
     public AgentRegistration VersionFor(StepCommand command) =>
         Versions.Count == 1
             ? this
-            : Versions.FirstOrDefault(version => version.Contract == command.Contract)
+            : Versions.FirstOrDefault(version =>
+                version.Contract == command.Contract || version.CleanUpContracts.Take(1).Contains(command.Contract, StringComparer.Ordinal)
+            )
                 ?? Versions.FirstOrDefault(version => command is VoteCommand ? version.Votes : WorkerNeeds.Of(command, version) is null)
                 ?? this;
 

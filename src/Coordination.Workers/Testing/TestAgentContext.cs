@@ -67,7 +67,7 @@ public sealed partial class TestAgentContext : AgentContext
     /// <summary>The question that has suspended the attempt, also where the agent has caught it; null if there is none.</summary>
     public InputRequiredException? Question => Suspension.Signal as InputRequiredException;
 
-    private async Task<TestAgentContext> NextAttemptAsync(IReadOnlyDictionary<string, JsonElement> answers)
+    private async Task<TestAgentContext> NextAttemptAsync(IReadOnlyDictionary<string, JsonElement> answers, MemoryJournal? ofCleanUp = null)
     {
         if (course is not null)
         {
@@ -80,8 +80,9 @@ public sealed partial class TestAgentContext : AgentContext
         }
 
         await Session.FlushAsync();
-        var next = new TestAgentContext(journal)
+        var next = new TestAgentContext(ofCleanUp ?? journal)
         {
+            JournalOfStep = ofCleanUp is null ? JournalOfStep : journal,
             RunId = RunId,
             RootRunId = RootRunId,
             StepId = StepId,
@@ -92,12 +93,12 @@ public sealed partial class TestAgentContext : AgentContext
             Logger = Logger,
             Services = Services,
             Answers = answers,
-            Decision = Decision,
+            Decision = ofCleanUp is null ? Decision : null,
             MayCall = MayCall,
             BudgetLeft = BudgetLeft,
             FencingToken = FencingToken + 1,
             Records = Records,
-            TurnStart = TurnStart,
+            TurnStart = ofCleanUp is null ? TurnStart : null,
             StrictReplay = StrictReplay,
             KeepModelAnswers = KeepModelAnswers,
             StrictChecks = StrictChecks,
@@ -264,15 +265,8 @@ public sealed partial class TestAgentContext : AgentContext
         var opened = new EffectSession(
             new SessionSettings
             {
-                Command = new ExecuteCommand
-                {
-                    RunId = RunId,
-                    StepId = StepId,
-                    Attempt = Attempt,
-                    AgentType = AgentType,
-                    Input = JsonSerializer.SerializeToElement<object?>(null),
-                    TimeoutMs = 0,
-                },
+                Command = Command,
+                LoadStepJournal = JournalOfStep is { } ofStep ? ofStep.LoadAsync : null,
                 AgentType = AgentType,
                 Tenant = Tenant,
                 Definition = TestDefinition,

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Locks;
@@ -7,7 +8,7 @@ using Coordination.Sagas.Tests.Runs;
 namespace Coordination.Sagas.Tests.LifeCycles;
 
 /// <summary>
-/// A small run that combines pivots, ballots, several agents, locks, child runs and reruns under tight limits. In every state it tries every kind of message, and
+/// A small run that combines pivots, ballots, several agents, locks, child runs, clean-ups and reruns under tight limits. In every state it tries every kind of message, and
 /// continues with one of the results, so that it finds rare transitions quickly.
 /// </summary>
 internal sealed class RandomRun(int seed)
@@ -17,9 +18,22 @@ internal sealed class RandomRun(int seed)
     private DateTimeOffset now = DateTimeOffset.UnixEpoch;
     private ChildRun? child;
 
+    public bool HasCleanUps => seed % 3 == 0;
+
+    private static StepEffects WithCleanUp { get; } =
+        new()
+        {
+            HasJournal = true,
+            HasSucceeded = true,
+            CleanedUpBy = "worker.v1",
+        };
+
     public IEnumerable<(Transition Taken, Decision Decision)> Decisions()
     {
         var limits = new RunLimits { MaxQuestions = random.Next(2), MaxCompensationBytes = OneIn(5) ? 0 : 1_000 };
+        // An empty input fits, so a clean-up is sent where a compensation, which also has an output, fails at once.
+        if (HasCleanUps && OneIn(3))
+            limits = limits with { MaxCompensationBytes = 2 };
         var submission = Plan().Submit() with { StartAtUnixMs = OneIn(10) ? 1_000 : null };
         var rerun = OneIn(5) ? RerunOf(submission) : null;
         var start = RunRules.Start(submission, new RunContext(now, 0.5, limits) { Called = [], Granted = Grants(submission.Plan) }, rerun);
@@ -53,7 +67,11 @@ internal sealed class RandomRun(int seed)
     private PlanStep Step(int number)
     {
         string[] after = number > 0 && OneIn(2) ? [$"s{random.Next(number)}"] : [];
-        var step = Plans.Step($"s{number}", after) with { Retry = Plans.Attempts(1 + random.Next(2)), Optional = OneIn(4) ? true : null };
+        var step = Plans.Step($"s{number}", after) with
+        {
+            Retry = Plans.Attempts(1 + random.Next(2)),
+            Optional = OneIn(HasCleanUps ? 2 : 4) ? true : null,
+        };
         if (OneIn(5))
             return step with
             {
@@ -117,6 +135,9 @@ internal sealed class RandomRun(int seed)
                 .Select(step => (step.Id, step.Attempt))
                 .ToHashSet(),
             IsCompensatedWithParent = OneIn(2),
+            Journals = run
+                .Steps.Where(step => HasCleanUps && (seed + step.Id[^1]) % 5 != 0)
+                .ToImmutableDictionary(step => new JournalKey(step.Id, step.Attempt, Compensating: false), _ => WithCleanUp),
         };
     }
 

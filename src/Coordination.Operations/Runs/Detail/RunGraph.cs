@@ -117,7 +117,13 @@ internal sealed class RunGraph
                 continue;
             Link(id, Step(step), entry.Event.StartsWith("step-compensat", StringComparison.Ordinal) ? "undoes" : "did");
             // The order itself is known by its answer; until then by its derived name.
-            if (entry is { Event: HistoryEvents.StepDispatched or HistoryEvents.StepCompensating, Attempt: { } attempt })
+            if (
+                entry is
+                {
+                    Event: HistoryEvents.StepDispatched or HistoryEvents.StepCompensating or HistoryEvents.CleanUpStarted,
+                    Attempt: { } attempt
+                }
+            )
             {
                 var contract = entry.Event == HistoryEvents.StepDispatched ? "step.execute.v1" : "step.compensate.v1";
                 var order = orders.TryGetValue((step, attempt), out var known)

@@ -25,13 +25,15 @@ internal static class RunMessageNames
             HistoryEvents.QuestionAnswered or HistoryEvents.AnswerRefused => "step.input-answered.v1",
             HistoryEvents.BallotDecided => "run.ballot-decided.v1",
             HistoryEvents.CancelRequested => "run.cancel.v1",
-            HistoryEvents.UndoRequested or HistoryEvents.UndoRefused => "run.undo.v1",
+            HistoryEvents.UndoRequested or HistoryEvents.UndoRefused or HistoryEvents.CleanUpRequested => "run.undo.v1",
             HistoryEvents.DoubtSettled => "step.input-answered.v1",
-            HistoryEvents.StepCompensated => "step.compensated.v1",
+            HistoryEvents.StepCompensated or HistoryEvents.CleanUpCompleted => "step.compensated.v1",
             HistoryEvents.StepRetry
             or HistoryEvents.StepFailed
             or HistoryEvents.CompensationRetry
             or HistoryEvents.CompensationFailed
+            or HistoryEvents.CleanUpRetry
+            or HistoryEvents.CleanUpFailed
             or HistoryEvents.StepStopped => IsTimeout(entry) ? Timer : "step.failed.v1",
             HistoryEvents.Erased => "erasure",
             HistoryEvents.Stale => entry.Detail.TryGetValue("message", out var type) && ByType.TryGetValue(type, out var id)

@@ -72,7 +72,9 @@ internal static class RunMessages
             return null;
         var contract = RunMessageNames.Of(entry);
         var planned = entry.StepId is { } id ? plan.GetValueOrDefault(id) : null;
-        var agent = planned is null ? "agent" : Agent(planned, StepWords.IsUndone(before[planned.StepId].Status));
+        var agent = planned is null
+            ? "agent"
+            : Agent(planned, before[planned.StepId] is { OwnEnd: null } step && StepWords.IsUndone(step.Status));
         var (from, kind) = contract switch
         {
             "run.submit.v1" or "run.submit.again.v1" => (entry.Detail.GetValueOrDefault("requester") ?? requester, "control"),
@@ -141,6 +143,9 @@ internal static class RunMessages
                 break;
             case HistoryEvents.StepCompensating when plan.TryGetValue(entry.StepId!, out var undone):
                 yield return Arrow(Agent(undone, undo: true), "step.compensate.v1", "undo", Order());
+                break;
+            case HistoryEvents.CleanUpStarted when plan.TryGetValue(entry.StepId!, out var ended):
+                yield return Arrow(Agent(ended, undo: false), "step.compensate.v1", "undo", Order(), note: "clean-up");
                 break;
             case HistoryEvents.BallotOpened:
                 yield return Arrow(Ballots, "ballot.open.v1", "vote", note: entry.Detail.GetValueOrDefault("policy"));

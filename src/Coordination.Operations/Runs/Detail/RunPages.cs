@@ -73,7 +73,7 @@ internal static class RunPages
         return
         [
             OperationKind.Find(OperationKind.RunCancel)!.Offer(viewer, over),
-            .. MayUndo(file) ? new[] { OperationKind.Find(OperationKind.RunUndo)!.Offer(viewer) } : [],
+            .. MayUndo(file) || HasFailedCleanUp(file) ? new[] { OperationKind.Find(OperationKind.RunUndo)!.Offer(viewer) } : [],
             .. file is { Moment: null, Erasure: null } && RunStatuses.IsTerminal(file.Run.Status)
                 ? new[] { OperationKind.Find(OperationKind.RunAgain)!.Offer(viewer) }
                 : [],
@@ -93,6 +93,11 @@ internal static class RunPages
                 && file.Steps.Any(s => s.StepId == step.StepId && s.Status is StepWords.Done or StepWords.CompensationFailed)
             ) || HasUncompensatedChild(file.History)
         );
+
+    private static bool HasFailedCleanUp(RunFile file) =>
+        file is { Moment: null, Erasure: null }
+        && RunStatuses.IsTerminal(file.Run.Status)
+        && file.Steps.Any(step => step is { Status: StepWords.CompensationFailed, CompletedAs: null });
 
     private static bool HasUncompensatedChild(IEnumerable<RunEvent> history) =>
         history

@@ -28,7 +28,7 @@ internal static class RunStory
         // The page subtracts times in whole milliseconds, and shows its result below this one.
         var lasted = Lasted(TimeSpan.FromMilliseconds((run.EndedAt ?? now).ToUnixTimeMilliseconds() - startedAt.ToUnixTimeMilliseconds()));
         var because = Because(run, ballots ?? []);
-        var tail = Undone(run, undone);
+        var tail = Undone(run, undone) + CleanUps(run);
         return run.Status switch
         {
             "completed" => $"Completed in {lasted}: {Steps(all)} done{Repeated(run)}{tail}.",
@@ -66,6 +66,7 @@ internal static class RunStory
             StepWords.BallotWait when ballots?.Any(ballot => ballot.Status == "people") is true =>
                 $"'{step.StepId}' waits for people to decide",
             StepWords.BallotWait => $"'{step.StepId}' waits for a ballot",
+            _ when step.OwnEnd is not null => $"'{step.StepId}' waits for {step.WaitingOn}",
             StepWords.CompensationWait => $"the compensation of '{step.StepId}' waits for its next attempt",
             _ => $"'{step.StepId}' is being compensated",
         };
@@ -91,7 +92,7 @@ internal static class RunStory
 
     private static string Undone(RunAt run, int undone)
     {
-        var notUndone = run.Steps.Count(step => step.Status == StepWords.CompensationFailed);
+        var notUndone = run.Steps.Count(step => step is { Status: StepWords.CompensationFailed, OwnEnd: null });
         return (undone, notUndone) switch
         {
             (0, 0) => "",
@@ -99,6 +100,14 @@ internal static class RunStory
             (0, _) => $"; {Steps(notUndone)} could not be compensated",
             _ => $"; {Steps(undone)} compensated, {notUndone} could not be",
         };
+    }
+
+    private static string CleanUps(RunAt run)
+    {
+        var completed = run.Steps.Count(step => step.IsCleanedUp);
+        var failed = run.Steps.Count(step => step is { Status: StepWords.CompensationFailed, OwnEnd: not null });
+        return (completed == 0 ? "" : $"; the clean-up of {Steps(completed)} completed")
+            + (failed == 0 ? "" : $"; the clean-up of {Steps(failed)} failed");
     }
 
     private static string Repeated(RunAt run)

@@ -57,6 +57,9 @@ public sealed record TimelineBar(
 /// <summary>Makes the timeline from plan and history. Pure.</summary>
 internal static class RunTimeline
 {
+    /// <summary>Begins the detail of a clean-up's bars. The page labels the lane by it.</summary>
+    private const string CleanUp = "clean-up";
+
     // A shorter way to a worker and back is no wait.
     private static readonly TimeSpan ShortestQueue = TimeSpan.FromMilliseconds(250);
 
@@ -87,7 +90,7 @@ internal static class RunTimeline
         TimelineBar[] own = [.. bars.Where(bar => bar.Undo == undo)];
         return new TimelineLane(
             step.StepId,
-            undo ? step.UndoneBy ?? step.AgentType : step.AgentType,
+            undo && !own.Any(IsOfCleanUp) ? step.UndoneBy ?? step.AgentType : step.AgentType,
             undo,
             status,
             own,
@@ -96,6 +99,9 @@ internal static class RunTimeline
             Since(own)
         );
     }
+
+    private static bool IsOfCleanUp(TimelineBar bar) =>
+        bar.Kind == "undo" && bar.Detail?.StartsWith(CleanUp, StringComparison.Ordinal) is true;
 
     /// <summary>The bars of every step. All that says how long a step took is counted from them.</summary>
     public static Dictionary<string, List<TimelineBar>> Bars(RunFile file, DateTimeOffset? ended)
@@ -168,6 +174,7 @@ internal static class RunTimeline
     {
         var bars = new List<TimelineBar>();
         var (undoing, undos) = (false, 0);
+        string? label = null;
         void Close(RunEvent entry, string outcome, string? detail = null)
         {
             if (bars is not [.., { To: null } open])
@@ -220,7 +227,7 @@ internal static class RunTimeline
                     // The step was due before a worker resumed it, and that time is queue time.
                     var due = wait.From + Milliseconds(entry, "suspendedMs");
                     Close(entry with { At = due }, "done");
-                    Open(entry with { At = due }, undoing ? "undo" : "work");
+                    Open(entry with { At = due }, undoing ? "undo" : "work", label);
                     break;
                 case HistoryEvents.StepCompleted:
                     Close(entry, "done");
@@ -253,12 +260,15 @@ internal static class RunTimeline
                 case HistoryEvents.BallotDecided:
                     Close(entry, "done", entry.Detail.GetValueOrDefault("option") ?? entry.Detail.GetValueOrDefault("outcome"));
                     break;
-                case HistoryEvents.StepCompensating:
+                case HistoryEvents.StepCompensating or HistoryEvents.CleanUpStarted:
                     Close(entry, "done");
-                    (undoing, undos) = (true, undos + 1);
-                    Open(entry, "undo");
+                    (undoing, undos, label) = (true, undos + 1, entry.Event == HistoryEvents.CleanUpStarted ? CleanUp : null);
+                    Open(entry, "undo", label);
                     break;
-                case HistoryEvents.StepCompensated:
+                case HistoryEvents.CleanUpRetry or HistoryEvents.CleanUpFailed:
+                    Close(entry, entry.Event == HistoryEvents.CleanUpRetry ? "retried" : "failed", $"{CleanUp}: {reason}");
+                    break;
+                case HistoryEvents.StepCompensated or HistoryEvents.CleanUpCompleted:
                     Close(entry, "done");
                     break;
                 case HistoryEvents.CompensationRetry:

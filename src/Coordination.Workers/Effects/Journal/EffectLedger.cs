@@ -11,6 +11,9 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
     private readonly Lock gate = new();
     private Dictionary<string, EffectState> states = new(StringComparer.Ordinal);
 
+    /// <summary>The contract that the journal must still name for the step's clean-up; null if it has done so, or if there is no clean-up.</summary>
+    private volatile string? unnotedCleanUp;
+
     /// <summary>When this process took up the step. A previous owner has stopped waiting for its calls by then.</summary>
     public DateTimeOffset BegunAt { get; private set; }
 
@@ -57,6 +60,17 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
         }
 
         Resumed = records;
+        var noted = records.LastOrDefault(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.CleanUpTool });
+        unnotedCleanUp = noted?.Detail == settings.CleanedUpBy ? null : settings.CleanedUpBy;
+    }
+
+    /// <summary>Notes the clean-up of a step that has acted under a build without one.</summary>
+    public void NoteCleanUpOfEarlierEffects()
+    {
+        if (unnotedCleanUp is { } contract && Where(PerformedEffects.MayHaveActed).Count > 0)
+        {
+            journal.AddLater(journal.Decision(JournalKind.CleanUpTool, contract));
+        }
     }
 
     private bool CanContinue(string definition) =>
@@ -112,9 +126,19 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
         var change = intent.IsKept
             ? new EffectChange(intent, EffectStatus.Open, IsCall: true, Find(intent.Key)?.Version ?? 0, redeems)
             : null;
-        var result = intent.IsAnnounced ? await journal.AppendAsync(record, change) : AppendResult.Stored;
+        // Each of several parallel intents carries the note, because any of them may be the only one that is stored.
+        var cleanUp = intent.IsKept && unnotedCleanUp is { } contract ? journal.Decision(JournalKind.CleanUpTool, contract) : null;
+        var result =
+            !intent.IsAnnounced ? AppendResult.Stored
+            : cleanUp is null ? await journal.AppendAsync(record, change)
+            : await journal.AppendAsync(cleanUp, record, change);
         if (result == AppendResult.Stored)
         {
+            if (cleanUp is not null)
+            {
+                unnotedCleanUp = null;
+            }
+
             Remember(record);
         }
         else if (result == AppendResult.Changed)

@@ -59,6 +59,10 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
 
     public Task<AppendResult> AppendAsync(JournalRecord record, EffectChange? change = null) => WriteAsync([record], change);
 
+    /// <summary>Appends two records in one commit.</summary>
+    public Task<AppendResult> AppendAsync(JournalRecord first, JournalRecord second, EffectChange? change) =>
+        WriteAsync([first, second], change);
+
     /// <summary>Writes the buffered records, on which a reply or a submission may depend. Waits for parallel appends that carry some of them.</summary>
     public async Task FlushAsync()
     {

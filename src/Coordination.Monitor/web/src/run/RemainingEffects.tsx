@@ -17,6 +17,9 @@ export const RemainingEffects = () => {
   const endedEarly = ['failed', 'cancelled', 'expired'].includes(detail.run.status)
   const { data, isError } = useApi<EffectPage>(topic, asOf(`/runs/${id}/effects?limit=200`, at), { enabled: endedEarly })
   const compensated = new Set(detail.steps.filter(step => step.status === 'compensated').map(step => step.stepId))
+  const cleanedUp = new Set(
+    detail.steps.filter(step => step.undoAttempts > 0 && ['failed', 'cancelled'].includes(step.status)).map(step => step.stepId),
+  )
   const remaining = (data?.rows ?? []).filter(
     effect => !effect.compensating && effect.class !== 'pure' && !withoutEffect.has(effect.status) && !compensated.has(effect.stepId),
   )
@@ -34,6 +37,7 @@ export const RemainingEffects = () => {
             <li key={effect.key}>
               <Untrusted text={`${effect.tool} in step ${effect.stepId}${effect.scope && `: ${withCents(effect.scope)}`}`} max={240} />
               {effect.status !== 'succeeded' && ' (outcome unknown)'}
+              {cleanedUp.has(effect.stepId) && ' (passed to its clean-up)'}
             </li>
           ))}
         </ul>

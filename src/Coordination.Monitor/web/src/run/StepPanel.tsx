@@ -15,7 +15,7 @@ import { callCost, callKinds, callsOf, callState, spentOn, type StepCall } from 
 import { asOf, transcriptHref, useRun } from './context'
 import { Took, Worked } from './Moment'
 import css from './step.module.css'
-import { timeIn, worked } from './timelineLayout'
+import { isCleanUp, timeIn, worked } from './timelineLayout'
 import { Bodies, Body, Exchange } from './Transcript'
 import { barDetail, barOutcome, barPhase } from './words'
 
@@ -182,7 +182,7 @@ export const StepPanel = ({ lane, bar, queued, place: [index, of], step, close, 
     >
       <header>
         <h2 className="grow">
-          {lane.undo && 'Compensation of '}
+          {lane.undo && (isCleanUp(lane) ? 'Clean-up of ' : 'Compensation of ')}
           <Untrusted text={lane.stepId} line />
         </h2>
         {of > 1 && (

@@ -26,7 +26,7 @@ import { NotExecuted } from './Reruns'
 import css from './run.module.css'
 import side from './step.module.css'
 import { StepPanel } from './StepPanel'
-import { lanesOf, placeTimeline, worked, type LaneFilter, type Placed, type PlacedBar } from './timelineLayout'
+import { isCleanUp, lanesOf, placeTimeline, worked, type LaneFilter, type Placed, type PlacedBar } from './timelineLayout'
 import { barDetail, barOutcome, barPhase } from './words'
 
 const filters: readonly (readonly [LaneFilter, string])[] = [
@@ -104,7 +104,7 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
               disabled={bars.length === 0}
               onClick={() => pick(bars.at(-1)?.bar.seq ?? null)}
             >
-              {lane.undo && 'compensate '}
+              {lane.undo && (isCleanUp(lane) ? 'clean-up ' : 'compensate ')}
               <Untrusted text={lane.stepId} line />
             </button>
             {lane.agentType !== lane.stepId && (
@@ -320,7 +320,7 @@ export const TimelineTab = () => {
                         head: 'Step',
                         cell: ({ lane, bar }) => (
                           <>
-                            {lane.undo && 'compensate '}
+                            {lane.undo && (isCleanUp(lane) ? 'clean-up ' : 'compensate ')}
                             <Untrusted text={lane.stepId} line />
                             {!lane.undo && bar === (lane.bars[0] ?? null) && <Called step={lane.stepId} />}
                           </>

@@ -72,6 +72,7 @@ export const foldedScale = (spans: readonly Span[], from: number, to: number, fo
 
 export type LaneFilter = 'all' | 'active' | 'failed' | 'waits'
 export const worked = (bar: TimelineBar): boolean => bar.kind === 'work' || bar.kind === 'undo'
+export const isCleanUp = (lane: TimelineLane): boolean => lane.bars.some(bar => bar.kind === 'undo' && bar.detail?.startsWith('clean-up'))
 const laneFits: Record<LaneFilter, (lane: TimelineLane) => boolean> = {
   all: () => true,
   active: lane => lane.bars.some(bar => bar.outcome === 'open'),

@@ -92,6 +92,11 @@ const names: Record<string, string> = {
   'step-compensated': 'Step compensated',
   'compensation-retry': 'Compensation failed, retry scheduled',
   'compensation-failed': 'Compensation failed',
+  'clean-up-started': 'Clean-up started',
+  'clean-up-completed': 'Clean-up completed',
+  'clean-up-retry': 'Clean-up failed, retry scheduled',
+  'clean-up-failed': 'Clean-up failed',
+  'clean-up-requested': 'Clean-up requested',
   'undo-requested': 'Compensation requested',
   'undo-refused': 'Nothing to compensate',
   'undo-ended': 'Compensation ended',
@@ -131,7 +136,7 @@ export const eventNote = ({ event, detail }: Pick<RunEvent, 'event' | 'detail'>)
   if (event === 'record-written' && detail.record) return `${detail.record}, version ${detail.version}`
   return null
 }
-export const isUndo = (event: string): boolean => /compensat/.test(event)
+export const isUndo = (event: string): boolean => /compensat|clean-up/.test(event)
 
 const compared: Record<string, readonly [name: string, show?: (value: string) => string]> = {
   ownCost: ['Own cost'],

@@ -1,0 +1,30 @@
+using System.Globalization;
+
+namespace Coordination.Workers;
+
+// A step's journal says that it has a clean-up, and gives that clean-up its input.
+internal sealed partial class EffectSession
+{
+    /// <summary>Reads the effects that this session's clean-up must release.</summary>
+    /// <exception cref="PermanentFailure">The step's journal is gone.</exception>
+    public async Task<PerformedEffects> EffectsToCleanUpAsync()
+    {
+        var records = await settings.LoadStepJournal!(settings.Stop);
+        if (records.Count == 0)
+        {
+            throw new PermanentFailure(
+                "The clean-up cannot read the journal of its step. It was deleted, or the team's rights need `coordination migrate`."
+            );
+        }
+
+        // An operator or a late outcome can change an effect's state, and a replay of the clean-up must see what its first execution saw.
+        var first = Resumed.FirstOrDefault(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.CleanUpInputTool });
+        if (first is null)
+        {
+            journal.AddLater(journal.Decision(JournalKind.CleanUpInputTool, $"{records.Count}"));
+        }
+
+        var count = first is null ? records.Count : int.Parse(first.Detail!, CultureInfo.InvariantCulture);
+        return await PerformedEffects.ReadAsync(records.Take(count), journal);
+    }
+}
