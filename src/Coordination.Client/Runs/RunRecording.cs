@@ -32,6 +32,9 @@ internal sealed record StepRecording(string Id, string AgentType, string Status)
     /// <summary>Null unless the run may still compensate the step.</summary>
     public CompensationRecording? Compensation { get; init; }
 
+    /// <summary>Null unless the step has ended, and its clean-up has not completed. Its contract is a <see cref="CleanUpContract"/>.</summary>
+    public CompensationRecording? CleanUp { get; init; }
+
     /// <summary>The reason code and the message of a step that did not complete.</summary>
     public string? Failure { get; init; }
 

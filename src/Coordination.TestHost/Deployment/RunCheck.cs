@@ -3,7 +3,7 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.TestHost;
 
-/// <summary>Checks what lies ahead of one exported run: its started steps, its pending steps and its possible compensations.</summary>
+/// <summary>Checks what lies ahead of one exported run: its started steps, its pending steps and its possible compensations and clean-ups.</summary>
 internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
 {
     public async Task<List<CheckedStep>> StepsAsync(CancellationToken cancellationToken)
@@ -32,6 +32,12 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
             {
                 var prediction = await CompensationAsync(step, undo, cancellationToken);
                 steps.Add(new CheckedStep(run.RunId, step.Id, undo.AgentType, prediction) { IsCompensation = true });
+            }
+
+            if ((isOpen ? PossibleCleanUp(step) : step.CleanUp) is { } cleanUp)
+            {
+                var prediction = await CleanUpAsync(step, cleanUp, cancellationToken);
+                steps.Add(new CheckedStep(run.RunId, step.Id, step.AgentType, prediction) { IsCompensation = true });
             }
         }
 
@@ -126,6 +132,23 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
                 .Where(line => !ResultSerializer.IsDivergent(line.Detail))
                 .Select(line => JsonElement.Parse(line.Result!)),
         ];
+    }
+
+    private static CompensationRecording? PossibleCleanUp(StepRecording step) =>
+        step.Journal.LastOrDefault(line => line is { Kind: JournalKind.Decision, Tool: JournalKind.CleanUpTool })?.Detail is { } contract
+            ? new(step.AgentType, CleanUpContract.Of(contract))
+            : null;
+
+    private async Task<Prediction> CleanUpAsync(StepRecording step, CompensationRecording cleanUp, CancellationToken cancellationToken)
+    {
+        if (predictor.VersionsFor(step.AgentType, cleanUp.Contract, compensates: true) is not [_, ..] versions)
+        {
+            return predictor.Lacking(step.AgentType, "step's clean-up (ICleanUpAgent)");
+        }
+
+        return cleanUp.Execution is { Journal.Count: > 0 } execution
+            ? await ReplayAsync(execution with { Unavailable = step.Unavailable }, compensated: step, cancellationToken)
+            : Readable(versions, step, step.Input, (agent, input) => agent.Adapter.Read(input, validatesNested: false));
     }
 
     private async Task<Prediction> CompensationAsync(StepRecording step, CompensationRecording undo, CancellationToken cancellationToken)

@@ -65,6 +65,12 @@ internal sealed class DryRun : AgentContext, IStepCommands
             ContinuesFrom = [.. agent.Options.ContinuesFrom],
             Policy = ReplayPolicies.For(agent.Options.StrictReplay),
             KeepModelAnswers = agent.Options.KeepModelAnswers,
+            LoadStepJournal = compensated?.CleanUp is null
+                ? null
+                : _ =>
+                    Task.FromResult<IReadOnlyList<JournalRecord>>([
+                        .. compensated.Journal.Select(line => line.ToRecord(run.RunId, step.Id, "")),
+                    ]),
             Offline = Course,
             InPlaceOfCall = intent => Unmade(intent.Key),
             Replay = () => explains ? new ReplaySettings { Patience = TimeSpan.FromMilliseconds(200) } : new ReplaySettings(),
@@ -238,7 +244,11 @@ internal sealed class DryRun : AgentContext, IStepCommands
             return await agent.Adapter.ExecuteAsync(services!, ((ExecuteCommand)settings.Command).Input, this, stop);
         }
 
-        await agent.Adapter.CompensateAsync(services!, undo.Input, undo.Output ?? default, this, stop);
+        await (
+            settings.LoadStepJournal is null
+                ? agent.Adapter.CompensateAsync(services!, undo.Input, undo.Output ?? default, this, stop)
+                : agent.Adapter.CleanUpAsync(services!, undo.Input, await session.EffectsToCleanUpAsync(), this, stop)
+        );
         return default;
     }
 

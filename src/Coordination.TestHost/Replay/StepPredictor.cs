@@ -19,7 +19,7 @@ internal sealed class StepPredictor(IServiceProvider services)
                 .Where(version =>
                     contract is null
                     || version.Contract == contract
-                    || (compensates && version.Definitions.Contains(contract, StringComparer.Ordinal))
+                    || (compensates && version.Definitions.Concat(version.Contracts).Contains(contract, StringComparer.Ordinal))
                 )
                 .OrderByDescending(version => version.Contract == contract),
         ];

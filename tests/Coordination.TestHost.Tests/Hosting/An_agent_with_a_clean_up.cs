@@ -135,6 +135,37 @@ public sealed class An_agent_with_a_clean_up
     }
 
     [Fact]
+    public async Task Has_its_possible_and_running_clean_ups_checked_before_a_deployment()
+    {
+        Script script = async (job, context, token) =>
+        {
+            await context.Effect(Reserve, new Job(job), (_, _) => Task.FromResult(new Note("seat")));
+            await context.SleepAsync(TimeSpan.FromHours(1), token);
+            return job;
+        };
+        await using var test = await StartAsync(script);
+        await test.Runs.SubmitAsync(Desk, new Job("waiting"));
+        var cancelled = await test.Runs.SubmitAsync(Desk, new Job("cancelled"));
+        await test.AdvanceAsync(TimeSpan.FromMinutes(1));
+        await test.Runs.CancelAsync(cancelled, "ana");
+        await test.AdvanceAsync(TimeSpan.FromSeconds(10));
+        var folder = Directory.CreateTempSubdirectory("clean-ups-").FullName;
+        var exporter = test.Services.GetRequiredService<StepReplays>().Exporter;
+        await exporter.ExportUnfinishedAsync(folder, null, Monitor.Viewer.AtCommandLine("test"), TestContext.Current.CancellationToken);
+
+        var same = await DeploymentCheck.RunAsync(folder, build => build.AddSingleton(script).AddSingleton(airline).AddAgent<Clerk>(Desk));
+        var without = await DeploymentCheck.RunAsync(folder, build => build.AddSingleton(script).AddAgent<Scripted>(Desk));
+        Directory.Delete(folder, recursive: true);
+
+        Outcomes(same).ShouldBe([StepOutcome.Resumes, StepOutcome.CanStart], ignoreOrder: true, $"{same}");
+        Outcomes(without).ShouldBe([StepOutcome.NeedsOldWorker, StepOutcome.NeedsOldWorker]);
+        airline.Released.Count.ShouldBe(1);
+
+        static List<StepOutcome> Outcomes(DeploymentReport report) =>
+            [.. report.Steps.Where(step => step.IsCompensation).Select(step => step.Outcome)];
+    }
+
+    [Fact]
     public async Task May_be_the_factory_of_a_hosted_agent()
     {
         await using var test = await CoordinationTestHost.StartAsync(c => c.Services.AddSingleton(airline).AddAIAgent<Hosted>("hosted"));

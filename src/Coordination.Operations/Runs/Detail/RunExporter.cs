@@ -192,7 +192,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         var outputs = run.Steps.Where(one => one.Output is not null).ToDictionary(one => one.Id, one => one.Output!.Value);
         try
         {
-            if (plan.Compensation is { } undo && !run.PivotPassed)
+            if (plan.Compensation is { } undo && !run.KeepsResults && step.CleanUp is null)
             {
                 var sameContract = undo.AgentType == step.AgentType ? contract : null;
                 recording = recording with { Compensation = new(undo.AgentType, sameContract, await ValueAsync(undo.Input, "input")) };
@@ -204,6 +204,11 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
             };
             if (recording.Compensation is { } open && step.Status is StepStatus.Compensating or StepStatus.CompensationWait)
                 recording = recording with { Compensation = open with { Execution = await ExecutionAsync(open) } };
+            if (step.LacksCleanUp)
+            {
+                var cleanUp = new CompensationRecording(step.AgentType, step.CleanUp!.CommandContract);
+                recording = recording with { CleanUp = cleanUp with { Execution = await ExecutionAsync(cleanUp) } };
+            }
             if (recording.Input is null && plan.InputFrom is { } sources)
             {
                 var isKnown = sources.ToLookup(source => outputs.ContainsKey(StepInput.Split(source.Value).StepId));
@@ -231,7 +236,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
 
         async Task<StepRecording> ExecutionAsync(CompensationRecording undo)
         {
-            var startedAt = own.Find(entry => entry.Event == HistoryEvents.StepCompensating)?.At;
+            var startedAt = own.Find(entry => entry.Event is HistoryEvents.StepCompensating or HistoryEvents.CleanUpStarted)?.At;
             return new StepRecording(step.Id, undo.AgentType, recording.Status)
             {
                 Contract = undo.Contract,
