@@ -126,6 +126,18 @@ public sealed class When_a_model_calls_pinned_tools
     }
 
     [Fact]
+    public async Task A_predicate_decides_which_calls_need_approval()
+    {
+        await using var site = await Site.PinnedAsync();
+        var send = new TestAgentContext().McpTool(site.Load(), "send", new ToolApproval((string to) => to != "ada"));
+
+        await send.InvokeAsync(new() { ["to"] = "ada" });
+        await Should.ThrowAsync<InputRequiredException>(send.InvokeAsync(new() { ["to"] = "bob" }).AsTask());
+
+        site.Calls.ShouldHaveSingleItem();
+    }
+
+    [Fact]
     public async Task Names_fit_every_provider_and_differ_between_servers()
     {
         await using var site = new Site();

@@ -7,6 +7,7 @@ namespace Coordination.Workers;
 // Steps that are sent to several agent types, by their contracts.
 public sealed partial class PlanBuilder
 {
+#pragma warning disable RS0026 // The overloads differ in a required parameter.
     /// <summary>Adds a step that each of several agent types executes, and whose output they must agree on.</summary>
     /// <param name="id">Unique in the plan: 1 to 64 of <c>a-z 0-9 - _</c>.</param>
     /// <param name="electorate">The contracts of 2 to 9 agent types. Each is of version 1, or all have the same <see cref="AgentContract.Name"/>.</param>
@@ -19,7 +20,7 @@ public sealed partial class PlanBuilder
         string id,
         IReadOnlyList<AgentContract<TInput, TOutput>> electorate,
         TInput input,
-        PlanStepOptions options
+        PlanStepOptions? options = null
     ) => AddElectorate(electorate, first => AddStep(id, first, input, options));
 
     /// <summary>Adds a step that each of several agent types executes, with an input that uses the outputs of earlier steps.</summary>
@@ -28,8 +29,9 @@ public sealed partial class PlanBuilder
         string id,
         IReadOnlyList<AgentContract<TInput, TOutput>> electorate,
         Expression<Func<TInput>> input,
-        PlanStepOptions options
+        PlanStepOptions? options = null
     ) => AddElectorate(electorate, first => AddStep(id, first, input, options));
+#pragma warning restore RS0026
 
     private StepHandle<TOutput> AddElectorate<TInput, TOutput>(
         IReadOnlyList<AgentContract<TInput, TOutput>> electorate,

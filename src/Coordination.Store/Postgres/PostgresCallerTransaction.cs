@@ -37,9 +37,9 @@ internal sealed class PostgresCallerTransaction(NpgsqlConnection connection) : I
         {
             await RunAsync([new(command)]).ConfigureAwait(false);
         }
-        catch (Exception error) when (RefusalOf(error) is { } refusal)
+        catch (PostgresException error) when (RefusalOf(error) is not null)
         {
-            throw refusal;
+            throw RefusalOf(error)!;
         }
     }
 

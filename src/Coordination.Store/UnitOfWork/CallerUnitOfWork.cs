@@ -23,9 +23,9 @@ internal sealed class CallerUnitOfWork : IUnitOfWork
     public static async Task<IUnitOfWork> JoinAsync(IUnitOfWorkFactory units, DbConnection connection, CancellationToken cancellationToken)
     {
         var store = units as IJoinsTransactions ?? throw TransactionRefusal.OtherStore();
-        var transaction = await store.JoinAsync(connection, cancellationToken).ConfigureAwait(false);
-        await transaction.SaveAsync().ConfigureAwait(false);
-        return new CallerUnitOfWork(transaction, units.Dialect);
+        var joined = await store.JoinAsync(connection, cancellationToken).ConfigureAwait(false);
+        await joined.SaveAsync().ConfigureAwait(false);
+        return new CallerUnitOfWork(joined, units.Dialect);
     }
 
     public ValueTask<bool> BeginAsync(CancellationToken cancellationToken = default) => new(true);
