@@ -11,15 +11,41 @@ public static class ChatApi
         var chat = app.MapGroup("/chat/{customer}");
         chat.MapGet("", () => Results.Stream(typeof(ChatApi).Assembly.GetManifestResourceStream("chat.html")!, "text/html"));
         chat.MapConversationFeed("/events", Agents.Chat, http => Task.FromResult(http.GetRouteValue("customer") as string));
-        chat.MapPut("/messages/{id}", SendAsync);
+        chat.MapPut("/messages/{id}", PutAsync);
     }
 
-    /// <summary>Adds a turn. The page chooses the id, so a message that it sends again is answered once.</summary>
-    private static async Task<IResult> SendAsync(string customer, string id, Line line, RunClient runs, CancellationToken token)
+    /// <summary>Adds a turn. A message that is sent again with the same id is answered once.</summary>
+    public static Task<RunHandle<Line>> SendChatAsync(
+        this RunClient runs,
+        string customer,
+        string id,
+        Line line,
+        WhenBusy whenBusy = WhenBusy.Queue,
+        CancellationToken token = default
+    )
+    {
+        var options = new SubmitOptions
+        {
+            Labels = [new("customer", customer)],
+            WhenBusy = whenBusy,
+            ConversationBudget = new() { Usd = 1 },
+        };
+        return runs.Conversation(Agents.Chat, customer, plan: plan => plan.Within(TimeSpan.FromDays(3)))
+            .SendAsync(line, id, options, token);
+    }
+
+    private static async Task<IResult> PutAsync(
+        string customer,
+        string id,
+        bool? interrupt,
+        Line line,
+        RunClient runs,
+        CancellationToken token
+    )
     {
         try
         {
-            await runs.Conversation(Agents.Chat, customer).SendAsync(line, id, new() { Labels = [new("customer", customer)] }, token);
+            await runs.SendChatAsync(customer, id, line, interrupt is true ? WhenBusy.Interrupt : WhenBusy.Queue, token);
             return Results.Accepted();
         }
         catch (Exception refusal) when (refusal is ArgumentException or InvalidOperationException)

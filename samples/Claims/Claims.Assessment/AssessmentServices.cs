@@ -17,7 +17,7 @@ public static class AssessmentServices
         return services
             .AddAgent<ClaimAgent>(Agents.Claim)
             .AddAgent<Reader>(Agents.Reader)
-            .AddAgent<ChatAgent>(Agents.Chat)
+            .AddAgent<ChatAgent>(Agents.Chat, agent => agent.KeepModelAnswers = true)
             .AddVoter<Reviewer>("coverage")
             .AddVoter<Reviewer>("fraud")
             .AddVoter<Reviewer>("pricing");

@@ -25,8 +25,7 @@ public sealed partial class ScriptedModel : IChatClient
     )
     {
         var prompt = messages.First(message => message.Role == ChatRole.User).Text;
-        var dollars = Amounts().Matches(prompt).Sum(amount => decimal.Parse(amount.Value, CultureInfo.InvariantCulture));
-        var cents = (long)(dollars * 100);
+        var cents = CentsIn(prompt);
         var doubtful =
             prompt.Contains("handwritten", StringComparison.OrdinalIgnoreCase) || prompt.Contains("doubtful", StringComparison.Ordinal);
         var reason = doubtful ? "A document is doubtful." : "The documents support the amount.";
@@ -45,7 +44,7 @@ public sealed partial class ScriptedModel : IChatClient
         );
     }
 
-    /// <summary>Chats: it looks up the terms for the last message, and then quotes them word by word.</summary>
+    /// <summary>Chats: it makes the refund that the last message asks for or looks up its terms, and then quotes the result word by word.</summary>
     public async IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
         IEnumerable<ChatMessage> messages,
         ChatOptions? options = null,
@@ -55,18 +54,18 @@ public sealed partial class ScriptedModel : IChatClient
         var history = messages.ToList();
         var number = history.Count(message => message.Role == ChatRole.User);
         var usage = new UsageContent(new() { InputTokenCount = 200, OutputTokenCount = 20 });
-        if (history[^1].Contents is not [FunctionResultContent terms])
+        var (text, result) = (history[^1].Text, history[^1].Contents.OfType<FunctionResultContent>().FirstOrDefault());
+        if (result is null && !text.StartsWith("Never mind", StringComparison.OrdinalIgnoreCase))
         {
-            var call = new FunctionCallContent(
-                $"call-{number}",
-                "terms",
-                new Dictionary<string, object?> { ["damage"] = history[^1].Text }
-            );
+            var call = text.Contains("refund", StringComparison.OrdinalIgnoreCase)
+                ? new FunctionCallContent($"call-{number}", "refund", new Dictionary<string, object?> { ["cents"] = CentsIn(text) })
+                : new FunctionCallContent($"call-{number}", "terms", new Dictionary<string, object?> { ["damage"] = text });
             yield return new(ChatRole.Assistant, [call, usage]) { FinishReason = ChatFinishReason.ToolCalls };
             yield break;
         }
 
-        foreach (var (index, word) in $"On your question {number}: {terms.Result}".Split(' ').Index())
+        var answer = result is null ? "All right." : $"On your question {number}: {result.Result}";
+        foreach (var (index, word) in answer.Split(' ').Index())
         {
             await Task.Delay(60, cancellationToken);
             yield return new(ChatRole.Assistant, index == 0 ? word : $" {word}");
@@ -79,6 +78,9 @@ public sealed partial class ScriptedModel : IChatClient
         serviceType == typeof(ChatClientMetadata) ? new ChatClientMetadata(defaultModelId: Name) : null;
 
     public void Dispose() { }
+
+    private static long CentsIn(string text) =>
+        (long)(Amounts().Matches(text).Sum(amount => decimal.Parse(amount.Value, CultureInfo.InvariantCulture)) * 100);
 
     [GeneratedRegex(@"(?<=\$)[0-9][0-9,]{0,11}(?:\.[0-9]{2})?", RegexOptions.None, matchTimeoutMilliseconds: 1_000)]
     private static partial Regex Amounts();

@@ -74,14 +74,9 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
             }
 
             intent = intent with { TargetCheck = TargetCheck };
-            return await (
-                session.Policy.CallWithoutHistoryAsync(
-                    intent,
-                    first.Key,
-                    () => PerformAsync(intent, arguments),
-                    IsRepeatable,
-                    WhenDuplicate
-                ) ?? ScheduleAsync(session.Scheduler, intent with { Rules = Rules }, arguments, call, isApproved)
+            return await session.Policy.CallToolAsync(
+                () => ScheduleAsync(session.Scheduler, intent with { Rules = Rules }, arguments, call, isApproved),
+                new UnscheduledToolCall(intent, first.Key, () => PerformAsync(intent, arguments), IsRepeatable, WhenDuplicate)
             );
         }
         catch (ArgumentException wrong)

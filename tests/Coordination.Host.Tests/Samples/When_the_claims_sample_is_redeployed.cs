@@ -5,6 +5,7 @@ using Claims.Contracts;
 using Claims.Payments;
 using Coordination.Host.Ballots;
 using Coordination.Host.Tests.Feed;
+using Coordination.TestHost;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.EntityFrameworkCore;
@@ -123,6 +124,49 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
             "new 82000",
             "waiting 82000",
         ]);
+    }
+
+    [Fact]
+    public async Task A_refund_that_waits_for_approval_while_the_prompt_is_edited_is_paid_once_without_a_second_question()
+    {
+        await street.StartAsync("payments", AddPayments);
+        var assessment = await street.StartAsync("assessment", services => services.AddAssessment());
+        await UntilAsync(async () => (await portal.GetAgentTypesAsync(Cancel)).Count >= 8, "the agents and voters");
+        var withdrawn = await portal.SendChatAsync("ada", "1", new("Please refund $900."), token: Cancel);
+        await QuestionsAsync(1);
+        var turn = await portal.SendChatAsync("ada", "2", new("No, please refund $250."), WhenBusy.Interrupt, Cancel);
+        (await portal.WaitAsync(withdrawn.RunId, Street.Patience, Cancel)).Status.ShouldBe("cancelled");
+        var question = (await adjusters.WaitForQuestionAsync(turn, Street.Patience, Cancel)).ShouldNotBeNull();
+        question.Assignee.ShouldBe("adjusters");
+        question.Question.ShouldContain("25000");
+
+        var report = await CheckDeploymentAsync(AddEditedChat);
+        report.ThrowIfUnsafe();
+        report.Steps.ShouldHaveSingleItem().Outcome.ShouldBe(StepOutcome.Resumes);
+        await assessment.StopAsync(Cancel);
+        await street.StartAsync("assessment", AddEditedChat);
+        await ApproveAsync([question]);
+
+        (await adjusters.WaitForQuestionAsync(turn, Street.Patience, Cancel)).ShouldBeNull();
+        (await portal.WaitAsync(turn, Street.Patience, Cancel)).Value.Text.ShouldBe("On your question 2: Your refund is on its way.");
+        orders.ShouldBe([$"v1 pays chat-{turn.RunId}"]);
+
+        static void AddEditedChat(IServiceCollection services) => services.AddSingleton(new ChatPrompt("Be brief.")).AddAssessment();
+    }
+
+    private async Task<DeploymentReport> CheckDeploymentAsync(Action<IServiceCollection> build)
+    {
+        var folder = Directory.CreateTempSubdirectory("coordination-claims-");
+        try
+        {
+            var export = await Typed.RunAsync("runs", "export", "--unfinished", "--to", folder.FullName, "--database", street.Owner);
+            export.ExitCode.ShouldBe(ExitCode.Ok, export.All);
+            return await DeploymentCheck.RunAsync(folder.FullName, build, Cancel);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
     }
 
     private static Task UntilAsync(Func<Task<bool>> condition, string what) =>

@@ -75,6 +75,10 @@ public sealed class The_chat_of_the_claims_sample(Chromium chromium)
         await Axe.ShouldPassAsync(page, "claims-chat");
         await ShouldLinkTheTurnsAsync(host);
 
+        await SendAsync(page, "Please refund $250");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Never mind" }).ClickAsync();
+        await ShouldRestAtAsync([.. said, "Please refund $250", "Interrupted.", "Never mind.", "All right."]);
+
         async Task ShouldRestAtAsync(string[] expected)
         {
             await Expect(lines).ToHaveTextAsync(expected);

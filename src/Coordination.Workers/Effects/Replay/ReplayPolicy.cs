@@ -93,19 +93,10 @@ internal class ReplayPolicy(EffectSession session)
     /// <summary>Returns the intent of a tool call that a model may repeat, given that of its first call.</summary>
     public virtual EffectIntent Repeated(EffectIntent first) => first;
 
-    /// <summary>Makes a model's tool call; null if the history chooses its key.</summary>
-    /// <param name="intent">The call.</param>
-    /// <param name="firstKey">The key of the first equal call.</param>
-    /// <param name="perform">Performs the effect.</param>
-    /// <param name="isRepeatable">Whether an equal call in a later turn is made again.</param>
-    /// <param name="whenDuplicate">Converts the first result of a call that is not made again.</param>
-    public virtual Task<object?>? CallWithoutHistoryAsync(
-        EffectIntent intent,
-        string firstKey,
-        Func<Task<object?>> perform,
-        bool isRepeatable,
-        Func<object?, object?>? whenDuplicate
-    ) => null;
+    /// <summary>Makes a model's tool call.</summary>
+    /// <param name="schedule">Makes it under the key that the history chooses.</param>
+    /// <param name="unscheduled">The same call, for a policy that chooses the key itself.</param>
+    public virtual Task<object?> CallToolAsync(Func<Task<object?>> schedule, UnscheduledToolCall unscheduled) => schedule();
 
     /// <summary>Returns the record of an answer to this prompt as an earlier release built it; null if there is none.</summary>
     public virtual ModelKey? TakeOlderAnswer(IList<ChatMessage> prompt, ChatOptions? options, Type? answerType, ModelAddress to) => null;
@@ -122,3 +113,16 @@ internal class ReplayPolicy(EffectSession session)
     /// <summary>Notes the error with which the attempt has failed.</summary>
     public virtual void AttemptFailed(Exception error) { }
 }
+
+/// <param name="Intent">The call.</param>
+/// <param name="FirstKey">The key of the first equal call.</param>
+/// <param name="Perform">Performs the effect.</param>
+/// <param name="IsRepeatable">Whether an equal call in a later turn is made again.</param>
+/// <param name="WhenDuplicate">Converts the first result of a call that is not made again.</param>
+internal sealed record UnscheduledToolCall(
+    EffectIntent Intent,
+    string FirstKey,
+    Func<Task<object?>> Perform,
+    bool IsRepeatable,
+    Func<object?, object?>? WhenDuplicate
+);

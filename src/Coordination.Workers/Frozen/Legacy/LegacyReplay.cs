@@ -129,14 +129,9 @@ internal sealed class LegacyReplay : DefaultReplay
             ? Session.KeyedByArguments(first, repetition)
             : first;
 
-    public override async Task<object?> CallWithoutHistoryAsync(
-        EffectIntent intent,
-        string firstKey,
-        Func<Task<object?>> perform,
-        bool isRepeatable,
-        Func<object?, object?>? whenDuplicate
-    )
+    public override async Task<object?> CallToolAsync(Func<Task<object?>> schedule, UnscheduledToolCall unscheduled)
     {
+        var (intent, firstKey, perform, isRepeatable, whenDuplicate) = unscheduled;
         var call = FunctionInvokingChatClient.CurrentContext;
         values.Calling(intent.Key);
         var result = await Session.ScheduleAsync(
