@@ -160,7 +160,7 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
         try
         {
             var export = await Typed.RunAsync("runs", "export", "--unfinished", "--to", folder.FullName, "--database", street.Owner);
-            export.ExitCode.ShouldBe(ExitCode.Ok, export.All);
+            export.ExitCode.ShouldBe(0, export.All);
             return await DeploymentCheck.RunAsync(folder.FullName, build, Cancel);
         }
         finally

@@ -73,6 +73,19 @@ public sealed class Any_program(ITestOutputHelper output)
             (trial, _) => trial.Holds == 0
         );
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task That_is_cancelled_releases_each_of_its_payments_once(bool isStrict)
+    {
+        var trials = await CheckAsync(
+            share: 8,
+            leastUnheld: 90,
+            seed => new Trial(seed, Hops.None, isStrict) { CancelledAfter = 1 + (seed % 3) },
+            (_, hasEnded) => hasEnded
+        );
+
+        ShouldReach(40, trials.Count(trial => trial.Releases > 0), trials.Length, "released payments");
+    }
+
     /// <summary>Runs a family of programs, and returns their trials.</summary>
     /// <param name="share">The size of the family, in percent of <see cref="Programs"/>.</param>
     /// <param name="leastUnheld">The percentage that must end without a hold of unchanged code. Only a program that ends is compared with the reference.</param>

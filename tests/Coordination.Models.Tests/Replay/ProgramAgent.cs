@@ -12,6 +12,7 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
     private static readonly Contracts.AgentContract<ChildInput, string> ChildContract = new("child");
 
     private static readonly EffectTool Pay = new("pay", EffectClass.Keyed) { Scope = ["path", "value"] };
+    private static readonly EffectTool Release = new("release", EffectClass.Keyed) { Scope = ["key"] };
     private static readonly EffectTool Wrap = new("wrap", EffectClass.Idempotent) { Scope = ["path", "value"] };
 
     private readonly AsyncLocal<ConcurrentQueue<Task>> losers = new();
@@ -26,17 +27,35 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
     /// <summary>Whether some of the child runs are votes, whose names contain <c>=</c>.</summary>
     public bool HasVoters { get; init; }
 
+    /// <summary>Whether some tools have a threshold for approval, which moves between executions.</summary>
+    public bool HasApprovals { get; init; }
+
     /// <summary>Writes the program's result to the application's database.</summary>
     public Func<string, Task>? Book { get; init; }
 
     public async Task<string> RunAsync(Node program, string input)
     {
+        if (context.IsInConversation)
+            context.Conversation.IncludeInterrupted<Note>(note => note.Text);
         var value = await JoinAsync(() => EvalAsync(program, "p", input));
         await (Book?.Invoke(value) ?? Task.CompletedTask);
         // Every program replays at least once as a whole.
         await context.SleepAsync(Hour);
         return await ActAsync("end", value);
     }
+
+    /// <summary>Releases each payment in a branch of its own, which is suspended first.</summary>
+    public Task CleanUpAsync(PerformedEffects effects) =>
+        Task.WhenAll(
+            effects
+                .Of(Pay)
+                .Select(async payment =>
+                {
+                    (payment.IsInDoubt || world.Paid.ContainsKey(payment.Key)).ShouldBeTrue("a payment that was not made is released");
+                    await context.SleepAsync(Hour);
+                    await context.Effect(Release, new { payment.Key }, (key, _) => world.ActAsync(key, $"release {payment.Key}"));
+                })
+        );
 
     private async Task<string> EvalAsync(Node node, string path, string value)
     {
@@ -190,11 +209,19 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
         using var provider = new ScriptedModel(world, names);
         using var loop = context.ToolLoop(provider);
         loop.AllowConcurrentInvocation = node.Op == Op.ParallelTools;
+        var approval = HasApprovals && node.N == 1 ? new ToolApproval(() => Random.Shared.Next(2) == 0) : null;
         var tools = names.Select(
             (name, i) =>
-                context.Tool(AIFunctionFactory.Create(() => JoinAsync(() => branch(i)), name), new EffectTool(name, EffectClass.Idempotent))
+                context.Tool(AIFunctionFactory.Create(() => CallAsync(i), name), new EffectTool(name, EffectClass.Idempotent), approval)
         );
         return (await loop.GetResponseAsync(path + value, Options([.. tools]))).Text;
+
+        Task<string> CallAsync(int index)
+        {
+            world.Called[names[index]] = true;
+            world.Approvals.GetValueOrDefault(names[index], true).ShouldBeTrue("a call was made before its approval");
+            return JoinAsync(() => branch(index));
+        }
     }
 
     private async Task<string> LoopAsync(Node node, string path, string value)
@@ -235,9 +262,15 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
                 value,
                 isChanged = Change == Change.Arguments,
             },
-            (key, _) => refusesOnce && world.Refuses(key) ? throw Busy() : world.ActAsync(key, $"{path} {value}")
+            (key, _) => refusesOnce && world.Refuses(key) ? throw Busy() : PayAsync(key)
         );
         return Mix(value, world.Saw(context, path, receipt));
+
+        Task<string> PayAsync(string key)
+        {
+            world.Paid[key] = true;
+            return world.ActAsync(key, $"{path} {value}");
+        }
     }
 
     /// <summary>The target refuses until the fallback has acted, so a replay that retried the call would pay twice.</summary>

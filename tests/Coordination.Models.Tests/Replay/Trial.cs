@@ -11,14 +11,29 @@ namespace Coordination.Models.Tests.Replay;
 /// <summary>Drives one random program to its end through suspensions and crashes, and compares what the world saw with <see cref="Reference"/>.</summary>
 internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = Change.None)
 {
+    private const string Interrupted = "was interrupted";
     private static readonly WorkerMetrics Metrics = new();
-    private static readonly TurnStart SecondTurn = new(
+    private static readonly TurnStart ThirdTurn = new(
         Guid.Empty,
         "key",
-        2,
-        [StoredMessages.Write([new(ChatRole.User, "earlier")], null)],
+        3,
+        [
+            StoredMessages.Write([new(ChatRole.User, "earlier")], null),
+            ActMessages.Write(Guid.Empty, ActMessages.Withheld, [], Interrupted, WholeJson.Of(new { text = "never mind" })),
+        ],
         "0"
     );
+
+    private static readonly CompensateCommand CleanUp = new()
+    {
+        RunId = Guid.Empty,
+        StepId = "step",
+        Attempt = 1,
+        AgentType = "test",
+        Input = default,
+        Output = null,
+        TimeoutMs = 0,
+    };
 
     private readonly Random random = new(seed);
     private readonly Node program = WithSubjectOf(change, Node.Draw(new Random(seed), hops));
@@ -31,6 +46,12 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
     private bool hasCrashed;
 
     public Node Program => program;
+
+    /// <summary>The number of executions after which the step is cancelled and cleans up; null if it goes on to its end.</summary>
+    public int? CancelledAfter { get; init; }
+
+    /// <summary>The number of payments that the clean-up has released.</summary>
+    public int Releases => world.Acts.Count(act => act.StartsWith("release ", StringComparison.Ordinal));
 
     /// <summary>How often the unchanged program was held.</summary>
     public int Holds { get; private set; }
@@ -48,24 +69,30 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
         for (var (epoch, holdsInARow) = (1, 0); holdsInARow < 3; epoch++)
         {
             epoch.ShouldBeLessThan(400, "the step never ends");
+            if (epoch > CancelledAfter && world.Paid.Count > 0)
+                return await CleanUpAsync();
             var (acts, isMutated) = (world.Acts.Count(), mayMutate && world.Acts.Count() > answers.Count);
             var crashPoint = seed % 3 > 0 && !isMutated && random.Next(2) == 0 ? random.Next(30) : -1;
             using var execution = new Execution(Settings(epoch, holdsInARow), journal, world, crashPoint)
             {
                 Services = services,
-                TurnStart = seed % 4 == 1 ? SecondTurn : null,
+                TurnStart = seed % 4 == 1 ? ThirdTurn : null,
             };
             var agent = new ProgramAgent(execution, world, namesBranches: hops is Hops.Named or Hops.InRaces)
             {
                 Change = isMutated ? change : Change.None,
                 Instructions = change == Change.Prompts ? $"Version {random.Next(3)}." : null,
                 HasVoters = true,
-                Book = value =>
-                    execution.Transaction<Ledger>(
-                        "book",
-                        new { value },
-                        async (db, token) => await db.AddAsync(new Ledger.Booking(0, value), token)
-                    ),
+                HasApprovals = change is Change.None or Change.Prompts,
+                Book = async value =>
+                    (
+                        await execution.Transaction<Ledger, Ledger.Booking, int>(
+                            "book",
+                            new { value },
+                            async (db, token) => (await db.AddAsync(new Ledger.Booking(0, value), token)).Entity,
+                            booking => booking.Id
+                        )
+                    ).ShouldBe(1),
             };
             var output = Task.Run(() =>
                 execution.ExecuteAsync(() => agent.RunAsync(program, agent.Change == Change.Input ? "changed" : ""))
@@ -116,6 +143,34 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
             ? new Node(Op.Seq, 0, [new Node(Op.Read, 0, []), new Node(Op.Act, 0, []), program])
             : program;
 
+    /// <summary>Drives the clean-up through suspensions and crashes. It must release each payment once.</summary>
+    private async Task<bool> CleanUpAsync()
+    {
+        var own = new MemoryJournal(TimeProvider.System);
+        for (var epoch = 1; ; epoch++, own.Skipped += TimeSpan.FromMinutes(40))
+        {
+            epoch.ShouldBeLessThan(400, "the clean-up never ends");
+            var settings = Settings(epoch, holds: 0) with { Command = CleanUp, LoadStepJournal = journal.LoadAsync };
+            using var execution = new Execution(settings, own, world, crashPoint: random.Next(2) == 0 ? random.Next(30) : -1);
+            var output = execution.ExecuteAsync(async () =>
+            {
+                await new ProgramAgent(execution, world, namesBranches: false).CleanUpAsync(
+                    await execution.Session.EffectsToCleanUpAsync()
+                );
+                return "";
+            });
+            await Task.WhenAny(output).WaitAsync(TimeSpan.FromSeconds(60));
+            if (output.IsCompletedSuccessfully)
+                break;
+            if (!execution.HasCrashed && output.Exception?.InnerException is not SuspendSignal { Wait.IsAwaited: true })
+                await output;
+        }
+
+        world.Acts.ShouldBeUnique();
+        world.Paid.Keys.Select(key => $"release {key}").ShouldBeSubsetOf(world.Acts);
+        return true;
+    }
+
     private void Check(string output, Execution last)
     {
         var reference = new Reference(world.Seen);
@@ -129,7 +184,10 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
         if (last.IsInConversation)
         {
             (last.Conversation.Changes()?.State ?? "0").ShouldBe($"{reference.Increments}");
-            last.Conversation.History.Select(message => message.Text).Order().ShouldBe(reference.Messages.Append("earlier").Order());
+            last.Conversation.History.Select(message => message.Text)
+                .Where(text => !text.Contains(Interrupted, StringComparison.Ordinal))
+                .Order()
+                .ShouldBe(reference.Messages.Concat(["earlier", "never mind"]).Order());
         }
         else
         {
@@ -146,13 +204,24 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
         if (end is not (InputRequiredException or SuspendSignal) && StepBackoff.BackoffIn(end) is null)
             throw new InvalidOperationException("The step failed.", end);
         journal.Skipped += TimeSpan.FromMinutes(random.Next(70));
-        if (end is InputRequiredException question && (question.ResumeAfter is null || random.Next(2) == 0))
+        if (end is InputRequiredException approval && approval.QuestionId.StartsWith("approval:", StringComparison.Ordinal))
+            Approve(approval);
+        else if (end is InputRequiredException question && (question.ResumeAfter is null || random.Next(2) == 0))
             answers[question.QuestionId] = JsonSerializer.SerializeToElement(world.Act(question.QuestionId, question.Question));
         foreach (var child in world.Children.Where(child => child.Value is null && random.Next(2) == 0))
             world.Children[child.Key] = EndOf(child.Key, world.Next()) with { EndedAt = journal.Now };
         sent.Add($"m{sent.Count}");
         journal.Messages.Add(new NewMessage(Guid.Empty, sent[^1], $"n{random.Next(3)}", "\"\""), journal.Now);
         journal.Skipped += TimeSpan.FromHours(random.Next(2) * 3);
+    }
+
+    private void Approve(InputRequiredException question)
+    {
+        var tool = question.Question.Split(" with ")[0].Split(' ')[^1];
+        world.Called.ShouldNotContainKey(tool, "a person is asked about a call that has begun");
+        world.Approvals.GetValueOrDefault(tool).ShouldBeFalse("a person is asked twice");
+        if (world.Approvals[tool] = question.ResumeAfter is null || random.Next(2) == 0)
+            answers[question.QuestionId] = JsonSerializer.SerializeToElement(true);
     }
 
     private static RunInfo EndOf(string child, int value) =>

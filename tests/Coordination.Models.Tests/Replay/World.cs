@@ -18,6 +18,15 @@ internal sealed class World
     public ConcurrentDictionary<string, string> Seen { get; } = new();
     public ConcurrentQueue<string> ModelAnswers { get; } = new();
 
+    /// <summary>The keys under which the payments have been made.</summary>
+    public ConcurrentDictionary<string, bool> Paid { get; } = new();
+
+    /// <summary>The tools whose calls a person has been asked about, and whether the person has answered.</summary>
+    public ConcurrentDictionary<string, bool> Approvals { get; } = new();
+
+    /// <summary>The tools whose functions have begun.</summary>
+    public ConcurrentDictionary<string, bool> Called { get; } = new();
+
     /// <summary>The child runs by name, with their results once they have ended.</summary>
     public ConcurrentDictionary<string, RunInfo?> Children { get; } = new();
 
