@@ -44,6 +44,14 @@ internal sealed class QuestionWaits(RunQueries queries, RunResults results, Time
 
                 if (isOver)
                 {
+                    if (
+                        end.Exception?.InnerException is TimeoutException { InnerException: null } late
+                        && await results.FindAsync(runId, cancellationToken) is null
+                    )
+                    {
+                        throw new TimeoutException($"{late.Message} A team's login sees the end only of the runs that it has submitted.");
+                    }
+
                     await end;
                     return null;
                 }

@@ -147,9 +147,10 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
         await street.StartAsync("assessment", AddEditedChat);
         await ApproveAsync([question]);
 
-        (await adjusters.WaitForQuestionAsync(turn, Street.Patience, Cancel)).ShouldBeNull();
         (await portal.WaitAsync(turn, Street.Patience, Cancel)).Value.Text.ShouldBe("On your question 2: Your refund is on its way.");
         orders.ShouldBe([$"v1 pays chat-{turn.RunId}"]);
+        var silence = await Should.ThrowAsync<TimeoutException>(adjusters.WaitForQuestionAsync(turn, TimeSpan.FromMilliseconds(1), Cancel));
+        silence.Message.ShouldContain("only of the runs that it has submitted");
 
         static void AddEditedChat(IServiceCollection services) => services.AddSingleton(new ChatPrompt("Be brief.")).AddAssessment();
     }

@@ -3,7 +3,7 @@ using Microsoft.Extensions.AI;
 
 namespace Coordination.Models.Tests.Agents;
 
-public sealed class When_a_prompt_is_edited
+public sealed class When_a_prompt_is_edited : IDisposable
 {
     private readonly List<int> paid = [];
     private readonly Clerk model = new();
@@ -51,6 +51,8 @@ public sealed class When_a_prompt_is_edited
 
         (await next.Read("balance", new { account = "b" }, _ => Task.FromResult(2))).ShouldBe(2);
     }
+
+    public void Dispose() => model.Dispose();
 
     private async Task<TestAgentContext> ApproveAsync(TestAgentContext first, bool asksInsideTool)
     {

@@ -69,7 +69,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
         for (var (epoch, holdsInARow) = (1, 0); holdsInARow < 3; epoch++)
         {
             epoch.ShouldBeLessThan(400, "the step never ends");
-            if (epoch > CancelledAfter && world.Paid.Count > 0)
+            if (epoch > CancelledAfter && !world.Paid.IsEmpty)
                 return await CleanUpAsync();
             var (acts, isMutated) = (world.Acts.Count(), mayMutate && world.Acts.Count() > answers.Count);
             var crashPoint = seed % 3 > 0 && !isMutated && random.Next(2) == 0 ? random.Next(30) : -1;

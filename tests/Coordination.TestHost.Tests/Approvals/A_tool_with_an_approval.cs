@@ -266,8 +266,8 @@ public sealed class A_tool_with_an_approval
     {
         public Task<ChatResponse> GetResponseAsync(
             IEnumerable<ChatMessage> messages,
-            ChatOptions? options,
-            CancellationToken cancellationToken
+            ChatOptions? options = null,
+            CancellationToken cancellationToken = default
         )
         {
             var results = messages.Where(message => message.Role == ChatRole.Tool).ToList();
@@ -298,15 +298,15 @@ public sealed class A_tool_with_an_approval
 
         public async IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
             IEnumerable<ChatMessage> messages,
-            ChatOptions? options,
-            [EnumeratorCancellation] CancellationToken cancellationToken
+            ChatOptions? options = null,
+            [EnumeratorCancellation] CancellationToken cancellationToken = default
         )
         {
             foreach (var update in (await GetResponseAsync(messages, options, cancellationToken)).ToChatResponseUpdates())
                 yield return update;
         }
 
-        public object? GetService(Type serviceType, object? serviceKey) => null;
+        public object? GetService(Type serviceType, object? serviceKey = null) => null;
 
         public void Dispose() { }
     }
