@@ -1,4 +1,5 @@
 using Coordination.Testing;
+using Coordination.Workers;
 
 namespace Coordination.TestHost.Tests.Laws;
 
@@ -27,6 +28,8 @@ public sealed class A_history_on_servers
             New(Channel.Handwritten, Fate.WaitsAfterPaying)
         );
         var (keyed, cancelled, late) = (New(Channel.Submission), New(Channel.Handwritten), New(Channel.Hosted));
+        var (reserving, above) = (New(Channel.Hosted, Fate.WaitsAfterPaying, reserves: true), New(Channel.Hosted, Fate.PaysMuch));
+        var interrupting = New(Channel.Hosted) with { WhenBusy = WhenBusy.Interrupt, InTransaction = true };
         return new(
             Seed: -1,
             Installation.KeepEnded,
@@ -43,17 +46,34 @@ public sealed class A_history_on_servers
                 lost,
                 new Delete(Channel.Handwritten),
                 waiting,
+                new Erase(Channel.Handwritten),
                 new Erase(),
                 waiting,
                 late,
+                new SendAndWait(reserving),
+                New(Channel.Hosted) with
+                {
+                    WhenBusy = WhenBusy.Refuse,
+                },
+                new RollBack(interrupting),
+                interrupting,
+                New(Channel.Handwritten) with
+                {
+                    Tokens = Send.FewTokens,
+                },
                 new Restore(WithFile: true),
                 failed,
                 lost,
                 keyed,
                 late,
+                above,
+                interrupting,
+                new Deploy(new Build(StrictModel.Cautious, Threshold: 900)),
+                new AnswerAll(),
             ]
         );
 
-        Send New(Channel channel, Fate fate = Fate.Completes) => new(new Request(++count, channel, count, count, fate));
+        Send New(Channel channel, Fate fate = Fate.Completes, bool reserves = false) =>
+            new(new Request(++count, channel, count, count, fate) { Reserves = reserves });
     }
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Coordination.AgentFramework;
 using Coordination.Contracts;
 using Coordination.Workers;
@@ -19,7 +20,8 @@ internal sealed record Reply(string Text);
 /// <param name="Instructions">The agents' prompt.</param>
 /// <param name="OptionalMembers">How many optional members the callers' input has.</param>
 /// <param name="Trims">Whether the agents cut the history to its last messages, without regard for tool calls.</param>
-internal sealed record Build(string Instructions = "Be brief.", int OptionalMembers = 0, bool Trims = false);
+/// <param name="Threshold">The most cents that <see cref="Tools.PayAmount"/> pays without an approval.</param>
+internal sealed record Build(string Instructions = "Be brief.", int OptionalMembers = 0, bool Trims = false, int Threshold = 500);
 
 internal static class Agents
 {
@@ -32,19 +34,48 @@ internal static class Agents
             .AddTransient(_ => installation.Outside)
             .AddTransient(_ => installation.Build)
             .AddAgent<Payer>(ContractOf<AskWithMedium>(Channel.Submission))
-            .AddAgent<Handwritten>(ContractOf<AskWithMedium>(Channel.Handwritten))
-            .AddAIAgent<Hosted>(TypeOf(Channel.Hosted));
+            .AddAgent<Handwritten>(
+                ContractOf<AskWithMedium>(Channel.Handwritten),
+                agent => agent.KeepModelAnswers = installation.KeepsAnswers == Channel.Handwritten
+            )
+            .AddAIAgent<Hosted>(TypeOf(Channel.Hosted), agent => agent.KeepModelAnswers = installation.KeepsAnswers == Channel.Hosted);
 
-    private sealed class Payer(Outside outside) : IAgent<AskWithMedium, Reply>
+    /// <summary>The clean-up of all agents. It learns only from the step's effects what it must release.</summary>
+    private abstract class Releaser<TInput>(Outside outside) : ICleanUpAgent<TInput>
+    {
+        protected Outside Outside => outside;
+
+        public async Task CleanUpAsync(TInput input, PerformedEffects effects, AgentContext context, CancellationToken cancellationToken)
+        {
+            foreach (
+                var goods in effects.Of(Tools.Reserve).Select(effect => effect.Arguments<JsonElement>().GetProperty("wish").GetString()!)
+            )
+                await context.Effect(
+                    Tools.Release,
+                    EffectClass.Keyed,
+                    new { wish = goods },
+                    (_, token) => outside.ReleaseAsync(Wish.Parse(goods), token)
+                );
+        }
+    }
+
+    private sealed class Payer(Outside outside) : Releaser<AskWithMedium>(outside), IAgent<AskWithMedium, Reply>
     {
         public async Task<Reply> ExecuteAsync(AskWithMedium input, AgentContext context, CancellationToken cancellationToken)
         {
             var wish = Wish.Parse(input.Prompt);
+            if (wish.Reserves)
+                await context.Effect(
+                    Tools.Reserve,
+                    EffectClass.Keyed,
+                    new { wish = input.Prompt },
+                    (_, token) => Outside.ReserveAsync(wish, token)
+                );
             if (await MayAsync(Fate.WaitsBeforePaying, Fate.FailsBeforePaying))
             {
                 try
                 {
-                    await context.Effect("pay", EffectClass.Keyed, wish, (_, token) => outside.PayAsync(wish, token));
+                    await context.Effect("pay", EffectClass.Keyed, wish, (_, token) => Outside.PayAsync(wish, token));
                 }
                 catch (EffectFailure failure) when (wish.Fate == Fate.IsDeclined)
                 {
@@ -53,7 +84,7 @@ internal static class Agents
             }
 
             if (await MayAsync(Fate.WaitsAfterPaying, Fate.FailsAfterPaying))
-                await context.Effect("mail", EffectClass.Irreversible, wish, (_, token) => outside.MailAsync(wish, token));
+                await context.Effect("mail", EffectClass.Irreversible, wish, (_, token) => Outside.MailAsync(wish, token));
             return new(wish.Reply);
 
             async Task<bool> MayAsync(Fate waits, Fate fails) =>
@@ -63,33 +94,34 @@ internal static class Agents
         }
     }
 
-    private sealed class Handwritten(Outside outside, Build build) : IAgent<AskWithMedium, Reply>
+    private sealed class Handwritten(Outside outside, Build build) : Releaser<AskWithMedium>(outside), IAgent<AskWithMedium, Reply>
     {
         public async Task<Reply> ExecuteAsync(AskWithMedium input, AgentContext context, CancellationToken cancellationToken)
         {
+            context.Conversation.IncludeInterrupted<AskWithMedium>(ask => ask.Prompt);
             var history = context.Conversation.History;
             history.Add(new(ChatRole.User, input.Prompt));
-            var options = new ChatOptions { Instructions = build.Instructions, Tools = Tools.Of(context, outside) };
-            var answer = await context.ToolLoop(new StrictModel(outside)).GetResponseAsync(history, options, cancellationToken);
+            var options = new ChatOptions { Instructions = build.Instructions, Tools = Tools.Of(context, Outside, build) };
+            var answer = await context.ToolLoop(new StrictModel(Outside)).GetResponseAsync(history, options, cancellationToken);
             history.AddMessages(answer);
-            new BadTrim(outside, build).Apply(history);
+            new BadTrim(Outside, build).Apply(history);
             return new(answer.Text);
         }
     }
 
 #pragma warning disable MEAI001 // A reducer is the framework's way to trim.
-    private sealed class Hosted(Outside outside, Build build) : IAIAgentFactory
+    private sealed class Hosted(Outside outside, Build build) : Releaser<AIAgentRequest>(outside), IAIAgentFactory
     {
         public AIAgent Create(AgentContext context) =>
             new ChatClientAgent(
-                context.Model(new StrictModel(outside)),
+                context.Model(new StrictModel(Outside)),
                 new ChatClientAgentOptions
                 {
-                    ChatOptions = new() { Instructions = build.Instructions, Tools = Tools.Of(context, outside) },
+                    ChatOptions = new() { Instructions = build.Instructions, Tools = Tools.Of(context, Outside, build) },
                     ChatHistoryProvider = new InMemoryChatHistoryProvider(
                         new()
                         {
-                            ChatReducer = new BadTrim(outside, build),
+                            ChatReducer = new BadTrim(Outside, build),
                             ReducerTriggerEvent = InMemoryChatHistoryProviderOptions.ChatReducerTriggerEvent.AfterMessageAdded,
                         }
                     ),

@@ -23,7 +23,9 @@ public sealed class Any_history(ITestOutputHelper output)
     public async Task Keeps_the_laws()
     {
         var histories = Enumerable.Range(TestSeed.First(0), TestSize.Of(100, 2_000)).Select(Generator.Draw).ToList();
-        var batches = histories.GroupBy(history => history.KeepConversations).SelectMany(alike => alike.Chunk(HistoriesPerInstallation));
+        var batches = histories
+            .GroupBy(history => (history.KeepConversations, history.KeepsAnswers))
+            .SelectMany(alike => alike.Chunk(HistoriesPerInstallation));
         var trials = new ConcurrentQueue<Trial>();
         await Parallel.ForEachAsync(
             batches,
@@ -76,7 +78,7 @@ public sealed class Any_history(ITestOutputHelper output)
         while (trials.Count < histories.Length)
         {
             // A failed history may leave work behind, so the next one gets a new installation.
-            await using var installation = await EmbeddedInstallation.StartAsync(histories[0].KeepConversations);
+            await using var installation = await EmbeddedInstallation.StartAsync(histories[0]);
             do trials.Add(await Trial.RunAsync(histories[trials.Count], installation));
             while (trials.Count < histories.Length && trials[^1].Violation is null);
         }

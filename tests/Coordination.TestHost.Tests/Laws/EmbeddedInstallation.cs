@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Coordination.Contracts;
@@ -29,9 +30,9 @@ internal sealed class EmbeddedInstallation : Installation
     /// <summary>A little more than the default of <c>LookAfter</c>.</summary>
     public override TimeSpan RepairTime => TimeSpan.FromMinutes(5);
 
-    public static async Task<Installation> StartAsync(TimeSpan keepConversations)
+    public static async Task<Installation> StartAsync(History history)
     {
-        var installation = new EmbeddedInstallation(keepConversations);
+        var installation = new EmbeddedInstallation(history.KeepConversations) { KeepsAnswers = history.KeepsAnswers };
         await File.WriteAllBytesAsync(installation.database.File, await Template.Value, Token);
         await installation.StartAsync();
         return installation;
@@ -50,11 +51,19 @@ internal sealed class EmbeddedInstallation : Installation
         }
     }
 
+    public override async Task<DbConnection> ConnectAsync()
+    {
+        var connection = await OpenAsync(database.File);
+        database.Clock.AddTo(connection);
+        return connection;
+    }
+
+    /// <summary>The cancellations of an interrupting message are lost with it.</summary>
     public override async Task LoseSubmissionAsync(Func<RunClient, Task> call)
     {
         await using var client = OpenClient(grace: TimeSpan.FromHours(1));
         await call(client.GetRequiredService<RunClient>());
-        await ExecuteAsync("DELETE FROM outbox WHERE message_type LIKE 'run.submit.%'");
+        await ExecuteAsync("DELETE FROM outbox WHERE message_type LIKE 'run.submit.%' OR message_type LIKE 'run.cancel.%'");
     }
 
     /// <summary>A copy of the file has what a killed process leaves: all that it has committed, and nothing of its shutdown.</summary>

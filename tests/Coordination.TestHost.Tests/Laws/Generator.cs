@@ -1,3 +1,5 @@
+using Coordination.Workers;
+
 namespace Coordination.TestHost.Tests.Laws;
 
 /// <summary>Draws a history from a seed. Most moves are a few operations that belong together, such as an erasure and a late repeat.</summary>
@@ -7,12 +9,17 @@ internal sealed class Generator
 
     private static readonly Fate[] Waiting = [Fate.WaitsBeforePaying, Fate.WaitsAfterPaying, Fate.WaitsAfterPaying, Fate.IsInDoubt];
 
+    /// <summary>The targets that a step calls. No cancellation ends a call of its clean-up.</summary>
+    private static readonly Target[] Targets = [Target.Bank, Target.Mailer, Target.Model];
+
     /// <summary>The moves with their weights.</summary>
     private static readonly (int Weight, Func<Generator, Operation[]> Draw)[] Table =
     [
-        (6, g => [new Send(g.New())]),
+        (2, g => [new Send(g.New()) { InTransaction = g.OneOf(true, false), WhenBusy = g.Choice() }]),
+        (4, g => [new SendAndWait(new Send(g.New()))]),
+        (1, g => [new RollBack(new Send(g.New()) { WhenBusy = g.OneOf(WhenBusy.Queue, WhenBusy.Interrupt) }), g.Repeat()]),
         (3, g => [new Send(g.New(Fate.FailsAfterPaying)), new Send(g.AskAgain())]),
-        (3, g => [g.Repeat()]),
+        (5, g => [g.Repeat()]),
         (3, g => [g.Race()]),
         (3, g => [new Send(g.New(g.OneOf(Waiting))), .. g.Sometimes(() => new Send(g.New())), new Cancel(g.Recent())]),
         (2, g => [new Send(g.New(g.OneOf(Waiting))), g.Interrupt(new Answer(Approves: true))]),
@@ -23,17 +30,40 @@ internal sealed class Generator
         (2, g => [new Send(g.New(g.OneOf(Waiting))), new Pass(TimeSpan.FromDays(2))]),
         (2, g => [new Pass(TimeSpan.FromDays(g.OneOf(11, 32))), g.Repeat()]),
         (2, g => [new Send(g.New()), new Pass(TimeSpan.FromDays(13)), new Send(g.requests[^1])]),
-        (4, g => g.ChangePromptDuringApproval()),
+        (6, g => g.ChangePromptDuringApproval()),
+        (4, g => g.MoveThreshold()),
         (2, g => [g.Deploy(g.build with { OptionalMembers = (g.build.OptionalMembers + g.OneOf(1, 2)) % 3 }), g.Repeat()]),
         (2, g => [g.Deploy(g.build with { Trims = !g.build.Trims }), new Send(g.New(Fate.Completes))]),
-        (3, g => [new Delete(g.Recent() is { IsTurn: true } turn ? turn.Channel : Channel.Hosted), g.Repeat()]),
+        (5, g => [new Delete(g.Recent() is { IsTurn: true } turn ? turn.Channel : Channel.Hosted), g.Repeat()]),
         (3, g => [.. g.Sometimes(() => new AnswerAll()), new Erase(), g.Repeat()]),
         (3, g => [g.Restore(), g.Repeat()]),
-        (1, g => [new BackUp(), new Send(g.New()), new AnswerAll(), new Erase(), new Restore(WithFile: true), g.Repeat()]),
+        (2, g => [new BackUp(), new Send(g.New()), new AnswerAll(), new Erase(), new Restore(WithFile: true), g.Repeat()]),
+        (
+            2,
+            g =>
+                [
+                    .. g.Sometimes(() => new Send(g.Turn())),
+                    .. g.Sometimes(() => new Delete(g.chat)),
+                    new AnswerAll(),
+                    new Erase(g.chat),
+                    g.Repeat(),
+                ]
+        ),
+        (3, g => [g.Occupy(), .. g.Sometimes(() => new Send(g.Turn())), g.Interrupting()]),
+        (2, g => [g.Occupy(), new Send(g.Turn()) { WhenBusy = WhenBusy.Refuse, InTransaction = g.OneOf(true, false) }, g.Repeat()]),
+        (2, g => [new Interrupt(new Send(g.Turn(Fate.Completes)), g.OneOf(Targets), Crashes: false) { By = g.Interrupting() }]),
+        (3, g => [g.RaceForTheConversation()]),
+        (3, g => g.LoseAndInterrupt()),
+        (2, g => g.RepeatWhatARestoreLostWhileBusy()),
+        (2, g => [new Send(g.Turn()) { Tokens = Send.FewTokens }, new Send(g.Turn()), new Send(g.Turn()) { Tokens = Send.ManyTokens }]),
+        (4, g => g.EndAReservation()),
     ];
 
     private readonly Random random;
     private readonly Channel[] channels;
+
+    /// <summary>The channel of the moves that need a conversation.</summary>
+    private readonly Channel chat;
     private readonly List<Request> requests = [];
     private readonly List<Operation> operations = [];
     private Build build = new();
@@ -44,10 +74,14 @@ internal sealed class Generator
 
         // Few channels make the requests of a history meet.
         channels = [OneOf(Enum.GetValues<Channel>()), OneOf(Enum.GetValues<Channel>())];
+        chat = channels.FirstOrDefault(channel => channel != Channel.Submission, OneOf(Channel.Handwritten, Channel.Hosted));
     }
 
     public static History Draw(int seed) =>
-        new(seed, KeepConversations: TimeSpan.FromDays(seed % 2 == 0 ? 10 : 60), new Generator(seed).DrawOperations());
+        new(seed, KeepConversations: TimeSpan.FromDays(seed % 2 == 0 ? 10 : 60), new Generator(seed).DrawOperations())
+        {
+            KeepsAnswers = seed % 2 == 0 ? Channel.Handwritten : Channel.Hosted,
+        };
 
     private List<Operation> DrawOperations()
     {
@@ -71,15 +105,29 @@ internal sealed class Generator
 
     private Request Recent() => requests[^(1 + Math.Min(random.Next(requests.Count), random.Next(requests.Count)))];
 
-    private Request Add(Channel channel, int? id, int? order, Fate fate)
+    private Request Add(Channel channel, int? id, int? order, Fate fate, bool reserves = false)
     {
         var number = requests.Count + 1;
-        requests.Add(new Request(number, channel, id ?? number, order ?? number, fate));
+        requests.Add(new Request(number, channel, id ?? number, order ?? number, fate) { Reserves = reserves });
         return requests[^1];
     }
 
-    private Request New(Fate? fate = null) =>
-        Add(OneOf(channels), id: null, order: null, fate ?? OneOf([Fate.Completes, Fate.Completes, .. Enum.GetValues<Fate>()]));
+    private Request New(Fate? fate = null, Channel? channel = null, bool reserves = false) =>
+        Add(
+            channel ?? OneOf(channels),
+            id: null,
+            order: null,
+            fate ?? OneOf([Fate.Completes, Fate.Completes, .. Enum.GetValues<Fate>()]),
+            reserves || random.Next(8) == 0
+        );
+
+    private Request Turn(Fate? fate = null) => New(fate, chat);
+
+    private WhenBusy Choice() => OneOf(Enum.GetValues<WhenBusy>());
+
+    private Send Occupy() => new(Turn(OneOf(Waiting)));
+
+    private Send Interrupting() => new(Turn(Fate.Completes)) { WhenBusy = WhenBusy.Interrupt };
 
     /// <summary>The customer asks for the same order in a new message.</summary>
     private Request AskAgain(Request? earlier = null)
@@ -91,20 +139,60 @@ internal sealed class Generator
     /// <summary>Another input under the same id.</summary>
     private Request Rival(Request earlier) => Add(earlier.Channel, earlier.Id, earlier.Order, Fate.Completes);
 
-    private Send Repeat() => new(random.Next(4) > 0 ? Recent() : Rival(Recent()));
+    private Send Repeat() =>
+        new(random.Next(4) > 0 ? Recent() : Rival(Recent())) { WhenBusy = Choice(), InTransaction = random.Next(5) == 0 };
 
     private Race Race()
     {
-        var request = New();
-        return new(new Send(request), new Send(OneOf(true, false) ? request : Rival(request)));
+        var send = new Send(New()) { WhenBusy = Choice() };
+        return new(send, OneOf(true, false) ? send : send with { Request = Rival(send.Request) });
     }
 
-    private Interrupt Interrupt(Operation cause) => new(cause, OneOf(Enum.GetValues<Target>()), Crashes: random.Next(5) < 2);
+    private Race RaceForTheConversation()
+    {
+        var choice = OneOf(WhenBusy.Interrupt, WhenBusy.Refuse);
+        return new(Occupy() with { WhenBusy = choice }, Occupy() with { WhenBusy = OneOf(choice, choice, Choice()) });
+    }
+
+    private Interrupt Interrupt(Operation cause) => new(cause, OneOf(Targets), Crashes: random.Next(5) < 2);
 
     private Lose Lose()
     {
         var send = new Send(New());
-        return new(send, OneOf<Operation?>(null, null, send, new Cancel(send.Request)));
+        return new(send, OneOf<Operation?>(null, null, send with { WhenBusy = Choice() }, new Cancel(send.Request)));
+    }
+
+    private Operation[] LoseAndInterrupt() =>
+        OneOf(true, false) ? [Occupy(), new Lose(Interrupting(), Next: null)] : [new Lose(new Send(Turn()), Interrupting())];
+
+    private Operation[] RepeatWhatARestoreLostWhileBusy()
+    {
+        var lost = new Send(Turn());
+        return
+        [
+            new BackUp(),
+            lost,
+            new Restore(WithFile: random.Next(4) > 0),
+            Occupy(),
+            lost with
+            {
+                WhenBusy = OneOf(WhenBusy.Interrupt, WhenBusy.Refuse),
+            },
+        ];
+    }
+
+    /// <summary>A run reserves, and ends without a result. The process may crash during the release, or a restore may lose it.</summary>
+    private Operation[] EndAReservation()
+    {
+        var send = new Send(New(OneOf(Waiting), reserves: true));
+        Operation end = send.Request.Channel == chat && OneOf(true, false) ? Interrupting() : new Cancel(send.Request);
+        return random.Next(6) switch
+        {
+            0 => [new Interrupt(send, Target.Stock, Crashes: OneOf(true, false))],
+            1 => [send, new Pass(TimeSpan.FromDays(2))],
+            2 or 3 => [send, new Interrupt(end, Target.Returns, Crashes: true)],
+            _ => [send, new BackUp(), end, new Restore(WithFile: OneOf(true, false))],
+        };
     }
 
     private Deploy Deploy(Build next) => new(build = next);
@@ -115,12 +203,20 @@ internal sealed class Generator
         return
         [
             .. Sometimes(() => new AnswerAll()),
-            new Send(New(OneOf(Fate.WaitsBeforePaying, Fate.WaitsAfterPaying, Fate.WaitsAfterPaying))),
+            new Send(Turn(OneOf(Fate.WaitsBeforePaying, Fate.PaysMuch, Fate.WaitsAfterPaying, Fate.WaitsAfterPaying))),
             Deploy(build with { Instructions = OneOf(StrictModel.Cautious, StrictModel.Cautious, $"Be brief, version {requests.Count}.") }),
             new Answer(Approves: true),
             .. Sometimes(() => Deploy(before)),
         ];
     }
+
+    private Operation[] MoveThreshold() =>
+        [
+            new Send(Turn(OneOf(Fate.PaysLittle, Fate.PaysMuch, Fate.PaysMuch))),
+            Deploy(build with { Threshold = OneOf(100, 900, 900) }),
+            new Answer(Approves: OneOf(true, false)),
+            new Send(Turn(OneOf(Fate.PaysLittle, Fate.PaysMuch))),
+        ];
 
     private Restore Restore()
     {

@@ -6,6 +6,9 @@ namespace Coordination.TestHost.Tests.Laws;
 /// <param name="Operations">The steps.</param>
 internal sealed record History(int Seed, TimeSpan KeepConversations, IReadOnlyList<Operation> Operations)
 {
+    /// <summary>The conversational agent that has <c>KeepModelAnswers</c>. The other one does not.</summary>
+    public Channel KeepsAnswers { get; init; } = Channel.Hosted;
+
     /// <summary>Removes and simplifies operations for as long as the history breaks the same law.</summary>
     public static async Task<Trial> ShrinkAsync(Trial failed, Func<History, Task<Trial>> runAsync)
     {

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Coordination.Operations;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
@@ -14,6 +15,9 @@ internal abstract class Installation : IAsyncDisposable
     public Outside Outside { get; set; } = new();
 
     public Build Build { get; set; } = new();
+
+    /// <inheritdoc cref="History.KeepsAnswers"/>
+    public Channel KeepsAnswers { get; protected init; } = Channel.Hosted;
 
     /// <summary>The application's client.</summary>
     public abstract RunClient Runs { get; }
@@ -33,6 +37,9 @@ internal abstract class Installation : IAsyncDisposable
 
     /// <summary>Skips time, if it can.</summary>
     public abstract Task PassAsync(TimeSpan time);
+
+    /// <summary>Opens the application's own connection to the database.</summary>
+    public abstract Task<DbConnection> ConnectAsync();
 
     /// <summary>Makes a call whose submission is committed and never reaches a host.</summary>
     public abstract Task LoseSubmissionAsync(Func<RunClient, Task> call);

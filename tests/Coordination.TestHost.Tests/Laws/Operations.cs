@@ -1,5 +1,6 @@
 using Coordination.Monitor;
 using Coordination.Operations;
+using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.TestHost.Tests.Laws;
@@ -22,9 +23,61 @@ internal abstract record Operation
 /// <summary>Sends a request, for the first time or again.</summary>
 internal sealed record Send(Request Request) : Operation
 {
-    public override Task ApplyAsync(Trial trial) => trial.SendAsync(Request, trial.Installation.Runs);
+    /// <summary>A budget that the first model call uses up.</summary>
+    public const long FewTokens = 1;
 
-    public override string ToString() => $"send {Request}";
+    public const long ManyTokens = 100_000_000;
+
+    /// <summary>Applies only to a turn.</summary>
+    public WhenBusy WhenBusy { get; init; }
+
+    /// <summary>The limit of the conversation's budget. Applies only to a turn.</summary>
+    public long? Tokens { get; init; }
+
+    /// <summary>Whether the caller sends it in a transaction of its own, and commits.</summary>
+    public bool InTransaction { get; init; }
+
+    public override IEnumerable<Operation> Parts => this == new Send(Request) ? [] : [new Send(Request)];
+
+    public override Task ApplyAsync(Trial trial) => trial.SendAsync(this, trial.Installation.Runs);
+
+    public override string ToString() =>
+        $"send {Request}{(WhenBusy == WhenBusy.Queue ? "" : $" with {WhenBusy}")}"
+        + $"{(Tokens is null ? "" : $" with a budget of {Tokens} tokens")}{(InTransaction ? " in a transaction" : "")}";
+}
+
+/// <summary>Sends a new request in the caller's transaction, and rolls that back.</summary>
+internal sealed record RollBack(Send Send) : Operation
+{
+    public override async Task ApplyAsync(Trial trial)
+    {
+        await using var connection = await trial.Installation.ConnectAsync();
+        await using var transaction = await connection.BeginTransactionAsync(Token);
+        var runId = await trial.SubmitAsync(Send, trial.Installation.Runs, transaction);
+        await transaction.RollbackAsync(Token);
+        trial.Oracle.RolledBack(Send.Request, runId);
+    }
+
+    public override string ToString() => $"{Send}, and roll back";
+}
+
+/// <summary>Sends a new request, and at once waits until it asks or ends.</summary>
+internal sealed record SendAndWait(Send Send) : Operation
+{
+    public override IEnumerable<Operation> Parts => [Send];
+
+    public override async Task ApplyAsync(Trial trial)
+    {
+        await Send.ApplyAsync(trial);
+        if (trial.View.IsBusy(Send.Request.Channel))
+            return;
+        var runId = trial.Oracle.RunOf(Send.Request);
+        var question = await trial.People.WaitForQuestionAsync(runId, TimeSpan.FromSeconds(30), Token);
+        await trial.CheckAsync();
+        trial.Oracle.Waited(runId, question);
+    }
+
+    public override string ToString() => $"{Send}, and wait for a question";
 }
 
 internal sealed record Race(Send First, Send Second) : Operation
@@ -43,7 +96,7 @@ internal sealed record Lose(Send Send, Operation? Next) : Operation
 
     public override async Task ApplyAsync(Trial trial)
     {
-        await trial.Installation.LoseSubmissionAsync(runs => trial.SendAsync(Send.Request, runs, isLost: true));
+        await trial.Installation.LoseSubmissionAsync(runs => trial.SendAsync(Send, runs, isLost: true));
         await (Next?.ApplyAsync(trial) ?? Task.CompletedTask);
     }
 
@@ -95,6 +148,9 @@ internal sealed record AnswerAll : Operation
 /// <summary>Cancels a run or kills the process, after a target has acted and before the agent has its reply.</summary>
 internal sealed record Interrupt(Operation Cause, Target At, bool Crashes) : Operation
 {
+    /// <summary>A new message that interrupts the turn, in place of the cancellation.</summary>
+    public Send? By { get; init; }
+
     public override IEnumerable<Operation> Parts => [Cause];
 
     public override async Task ApplyAsync(Trial trial)
@@ -112,11 +168,16 @@ internal sealed record Interrupt(Operation Cause, Target At, bool Crashes) : Ope
         trial.Installation.Outside.Reset();
         if (!sprung.IsCompleted)
             return;
-        trial.Oracle.Saw(Crashes ? Outcome.CrashDuringCall : Outcome.CancellationDuringCall);
-        await (Crashes ? trial.Installation.CrashAsync() : new Cancel(trial.Oracle.RequestOf(await sprung)).ApplyAsync(trial));
+        var request = trial.Oracle.RequestOf(await sprung);
+        (Operation Operation, Outcome Outcome) next =
+            Crashes ? (new Crash(), Outcome.CrashDuringCall)
+            : By?.Request.Channel == request.Channel ? (By, Outcome.InterruptionDuringCall)
+            : (new Cancel(request), Outcome.CancellationDuringCall);
+        trial.Oracle.Saw(next.Outcome);
+        await next.Operation.ApplyAsync(trial);
     }
 
-    public override string ToString() => $"{Cause}, and {(Crashes ? "crash" : "cancel")} during the call of the {At}";
+    public override string ToString() => $"{Cause}, and {(Crashes ? "crash" : By?.ToString() ?? "cancel")} during the call of the {At}";
 }
 
 /// <summary>Kills the process while it is idle.</summary>
@@ -157,8 +218,8 @@ internal sealed record Delete(Channel Channel) : Operation
     public override string ToString() => $"delete the {Channel} conversation";
 }
 
-/// <summary>Erases the customer by label.</summary>
-internal sealed record Erase : Operation
+/// <summary>Erases the customer by label, or one of the conversations by its key.</summary>
+internal sealed record Erase(Channel? Conversation = null) : Operation
 {
     public override async Task ApplyAsync(Trial trial)
     {
@@ -168,11 +229,14 @@ internal sealed record Erase : Operation
         await trial.ResolveDoubtsOfEndedRunsAsync();
         await trial.CheckAsync();
         var erasure = trial.Installation.Operator.GetRequiredService<ErasureClient>();
-        var result = await erasure.EraseLabelAsync(Trial.Label, trial.Customer, cancellationToken: Token);
-        trial.Oracle.Erased(result.Refusals, await trial.ReadAsync(), await trial.Installation.FindAsync([trial.Customer]) is not []);
+        var result = Conversation is { } channel
+            ? await erasure.EraseConversationAsync(Agents.TypeOf(channel), trial.Customer, cancellationToken: Token)
+            : await erasure.EraseLabelAsync(Trial.Label, trial.Customer, cancellationToken: Token);
+        var traces = await trial.Installation.FindAsync(trial.Oracle.MarkersOf(Conversation));
+        trial.Oracle.Erased(Conversation, result.Refusals, await trial.ReadAsync(), traces);
     }
 
-    public override string ToString() => "erase the customer";
+    public override string ToString() => Conversation is null ? "erase the customer" : $"erase the {Conversation} conversation by its key";
 }
 
 internal sealed record BackUp : Operation

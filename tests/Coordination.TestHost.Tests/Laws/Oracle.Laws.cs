@@ -1,3 +1,4 @@
+using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Workers;
 
@@ -9,7 +10,7 @@ internal sealed partial class Oracle
     private int checkedPrompts;
 
     /// <summary>Whether every accepted request has ended, or waits for a good reason.</summary>
-    public bool IsSettled(View view) => Receipts.All(receipt => IsAtRest(receipt, view));
+    public bool IsSettled(View view) => Receipts.All(receipt => IsAtRest(receipt, view)) && !InterruptedIn(view).Any(turn => turn.IsOpen);
 
     /// <param name="view">The view of the settled product.</param>
     /// <param name="traces">The <see cref="ErasedMarkers"/> that the database contains.</param>
@@ -18,6 +19,10 @@ internal sealed partial class Oracle
     {
         CheckTargets();
         Require(traces is [], Law.ARepeatIsTheSameRequest, $"The database contains the erased {string.Join(", ", traces)}.");
+        CheckChoices(view);
+        CheckBudgets(view);
+        CheckApprovals(view);
+        CheckReservations(view);
         foreach (var (request, runId) in sent)
         {
             if (runId is { } id)
@@ -36,6 +41,17 @@ internal sealed partial class Oracle
             CheckRun(receipt, view);
         sent.Clear();
         View = view;
+    }
+
+    /// <summary>Checks the result of <c>WaitForQuestionAsync</c> against the last view.</summary>
+    public void Waited(Guid runId, OpenQuestion? question)
+    {
+        Require(
+            question is null ? View.Runs[runId].IsTerminal : question.RunId == runId && View.Questions.Contains(question),
+            Law.ACallerGetsItsOwnResult,
+            $"The wait has returned '{question?.Question}' for a run that is {View.Runs[runId].Status}."
+        );
+        Saw(question is null ? Outcome.WaitReturnedEnd : Outcome.WaitReturnedQuestion);
     }
 
     private void CheckTargets()
@@ -95,7 +111,7 @@ internal sealed partial class Oracle
         Require(prompt.Problem is null, Law.NothingWaitsForEver, $"{name} is invalid: {prompt.Problem}.");
         if (view.TurnOf(request) is not { } own)
             return;
-        var before = view.Turns.Where(turn => turn.Channel == own.Channel).TakeWhile(turn => turn != own).Reverse().ToList();
+        var before = view.Before(own).Reverse().ToList();
         var kept = before.TakeWhile(turn => !outside.Trims.Contains(turn.Request)).ToList();
         Saw(Outcome.PromptAfterTrim, kept.Count < before.Count);
         foreach (var turn in kept)
@@ -118,7 +134,18 @@ internal sealed partial class Oracle
                 Saw(Outcome.PromptAfterExpiredActs, turn.Status == TurnStatus.Expired);
             }
 
-            if (turn.Status != TurnStatus.Completed && !CallsOf(earlier).Any())
+            if (memory.Receipts.GetValueOrDefault(earlier) is { IsInterrupted: true })
+            {
+                var isCancelled = turn.Status == TurnStatus.Cancelled;
+                Require(
+                    hasMessage || !isCancelled,
+                    Law.NoActIsForgotten,
+                    $"{name} lacks the message of the interrupted r{earlier.Number}."
+                );
+                Saw(Outcome.PromptAfterInterruptedActs, isCancelled && acts.Count > 0);
+                Saw(Outcome.PromptAfterInterruptedQueuedTurn, isCancelled && outside.Prompts.All(one => one.Wish != wish));
+            }
+            else if (turn.Status != TurnStatus.Completed && !CallsOf(earlier).Any())
             {
                 Require(!hasMessage, Law.NoActIsForgotten, $"{name} shows r{earlier.Number}, which is {turn.Status} without an act.");
                 Saw(Outcome.PromptAfterTurnWithoutActs);
@@ -166,6 +193,7 @@ internal sealed partial class Oracle
         var hasCause = run.Status switch
         {
             RunInfo.Completed => true,
+            RunInfo.Failed when run.Reason == ReasonCode.BudgetExceeded => receipt.MayLackTokens,
             RunInfo.Failed => request.Fate is Fate.FailsBeforePaying or Fate.FailsAfterPaying,
             RunInfo.Cancelled => receipt.IsCancelled || wasDeleted || wasRestored,
             RunInfo.Expired => run.DeadlineAt is { } deadline ? deadline <= installation.Now : wasRestored,
@@ -182,16 +210,23 @@ internal sealed partial class Oracle
         Saw(Outcome.DeclineHandled, request.Fate == Fate.IsDeclined);
         if (!receipt.IsApproved)
             return;
-        var isUsed = ActsOf(request).Contains(request.Fate == Fate.WaitsBeforePaying ? Target.Bank : Target.Mailer);
+        var isUsed = ActsOf(request).Contains(request.Fate == Fate.WaitsAfterPaying ? Target.Mailer : Target.Bank);
         Require(isUsed || run.Missing.Count > 0, Law.NoApprovalIsDropped, $"r{request.Number} has completed, and its approval is unused.");
         Saw(isUsed ? Outcome.ApprovalUsed : Outcome.ApprovalReported);
+        if (request.Channel != installation.KeepsAnswers)
+            return;
+        Require(isUsed, Law.NoApprovalIsDropped, $"The agent of r{request.Number} keeps its answers, yet has not made the approved call.");
+        Saw(
+            request.Channel == Channel.Hosted ? Outcome.HostedAgentKeptAnswer : Outcome.HandwrittenAgentKeptAnswer,
+            receipt is { AskedBy.Instructions: not StrictModel.Cautious, AnsweredTo.Instructions: StrictModel.Cautious }
+        );
     }
 
     private void CheckStandingActs(Request request, RunInfo run)
     {
         var text = $"r{request.Number} is {run.Status} with the standing acts [{string.Join(", ", run.StandingActs)}]";
         var listed = run.StandingActs.ToLookup(act => Tools.TargetOf(act.Split(' ')[1]));
-        foreach (var target in ActsOf(request))
+        foreach (var target in ActsOf(request).Where(target => target != Target.Returns))
             Require(listed.Contains(target), Law.NoActIsForgotten, $"{text}, but the {target} has acted.");
         foreach (var acts in listed)
         {

@@ -11,6 +11,21 @@ internal sealed record Receipt(Request Request, Guid RunId)
 
     public bool IsCancelled { get; init; }
 
+    /// <summary>Whether a later message has interrupted it. In a race, it may have ended before.</summary>
+    public bool IsInterrupted { get; init; }
+
+    /// <summary>The limit that its message has named for the conversation's budget.</summary>
+    public long? Tokens { get; init; }
+
+    /// <summary>Whether a message of its conversation has named <see cref="Send.FewTokens"/>.</summary>
+    public bool MayLackTokens { get; init; }
+
+    /// <summary>The build that has first asked for its approval.</summary>
+    public Build? AskedBy { get; init; }
+
+    /// <summary>The build that has got the last answer to its approval.</summary>
+    public Build? AnsweredTo { get; init; }
+
     /// <summary>Whether the last answer to its approval was yes.</summary>
     public bool IsApproved { get; init; }
 }
@@ -34,7 +49,7 @@ internal sealed partial class Oracle(Installation installation, string customer)
     private readonly HashSet<int> reused = [];
     private readonly HashSet<int> deleted = [];
     private readonly HashSet<(Guid RunId, string QuestionId)> answered = [];
-    private Memory memory = new([], []);
+    private Memory memory = new([], [], []);
     private (Memory Memory, int Calls)? backup;
     private ImmutableHashSet<int> erasedBeforeRestore = [];
     private bool wasRestored;
@@ -44,7 +59,8 @@ internal sealed partial class Oracle(Installation installation, string customer)
 
     public HashSet<Outcome> Outcomes { get; } = [];
 
-    public IReadOnlyList<Guid> RunIds => [.. first.Values.Select(one => one.RunId).Concat(Receipts.Select(receipt => receipt.RunId))];
+    public IReadOnlyList<Guid> RunIds =>
+        [.. first.Values.Select(one => one.RunId), .. Receipts.Select(receipt => receipt.RunId), .. rolledBack.Values];
 
     public IReadOnlyList<string> ErasedMarkers => [.. memory.ErasedIds.Select(id => Request.MarkerOf(customer, id))];
 
@@ -62,6 +78,12 @@ internal sealed partial class Oracle(Installation installation, string customer)
 
     public Request RequestOf(int number) => first.Keys.Single(request => request.Number == number);
 
+    public Guid RunOf(Request request) => memory.Receipts[request].RunId;
+
+    /// <summary>Returns what the erasure of a conversation must remove, or that of the customer.</summary>
+    public IReadOnlyList<string> MarkersOf(Channel? conversation) =>
+        conversation is null ? [customer] : [.. IdsOf(conversation).Select(id => Request.MarkerOf(customer, id))];
+
     /// <summary>Whether the retention period of the id's first use is over. An erased id is remembered for ever.</summary>
     public bool HasLapsed(int id)
     {
@@ -75,10 +97,13 @@ internal sealed partial class Oracle(Installation installation, string customer)
         return first.Any(one => one.Value.RunId == runId && CallsOf(one.Key, target).Any(call => call.HasActed));
     }
 
-    public void Accepted(Request request, Guid runId, bool isLost)
+    public void Accepted(Send send, Guid runId, bool isLost)
     {
+        var request = send.Request;
         lock (gate)
         {
+            NoteChoice(send, isLost);
+            Saw(Outcome.SentInTransaction, send.InTransaction);
             var known = memory.Receipts.GetValueOrDefault(request);
             NoteRepeat(request, known);
             sent.Add((request, runId));
@@ -90,7 +115,7 @@ internal sealed partial class Oracle(Installation installation, string customer)
                 reused.Add(request.Id);
             Put(
                 known is null || isReused || known.RunId != runId
-                    ? new Receipt(request, runId) { LostAt = isLost ? installation.Now : null }
+                    ? new Receipt(request, runId) { LostAt = isLost ? installation.Now : null, Tokens = send.Tokens }
                     : known with
                     {
                         LostAt = isLost ? known.LostAt : null,
@@ -126,29 +151,42 @@ internal sealed partial class Oracle(Installation installation, string customer)
     public bool Answered(OpenQuestion question, bool? approves)
     {
         if (approves is { } decision)
-            Put(Receipts.First(receipt => receipt.RunId == question.RunId) with { IsApproved = decision });
+            Put(Receipts.First(receipt => receipt.RunId == question.RunId) with { IsApproved = decision, AnsweredTo = installation.Build });
         return answered.Add((question.RunId, question.QuestionId));
     }
 
     public void Deleting(Channel channel) =>
         deleted.UnionWith(View.Turns.Where(turn => turn.Channel == channel).Select(turn => turn.Request));
 
+    /// <param name="conversation">The conversation that was erased by its key; null for the whole customer.</param>
     /// <param name="refusals">What the operator was told could not be erased.</param>
     /// <param name="after">The view after the erasure.</param>
-    /// <param name="hasTraces">Whether the database still contains the customer's name.</param>
-    public void Erased(IReadOnlyList<string> refusals, View after, bool hasTraces)
+    /// <param name="traces">Those of <see cref="MarkersOf"/> that the database still contains.</param>
+    public void Erased(Channel? conversation, IReadOnlyList<string> refusals, View after, IReadOnlyList<string> traces)
     {
         Saw(Outcome.ErasureRefused, refusals is not []);
         Require(refusals is [] || View.Questions.Count > 0, Law.OperationsSucceed, $"Nothing waits, yet: {string.Concat(refusals)}");
-        Require(refusals is not [] || !hasTraces, Law.ARepeatIsTheSameRequest, "A complete erasure has left the customer's name.");
-        perhapsErased.UnionWith(first.Keys.Select(request => request.Id));
+        Require(
+            refusals is not [] || traces is [],
+            Law.ARepeatIsTheSameRequest,
+            $"A complete erasure has left {string.Join(", ", traces)}."
+        );
+        perhapsErased.UnionWith(IdsOf(conversation));
         var erased = Receipts
             .Where(receipt =>
                 after.Runs.GetValueOrDefault(receipt.RunId)?.ErasedAt is not null
                 || (View.TurnOf(receipt.Request) is not null && after.TurnOf(receipt.Request) is null)
             )
-            .Select(receipt => receipt.Request.Id);
-        memory = memory.WithErased(erased);
+            .Select(receipt => receipt.Request)
+            .ToList();
+        var other = erased.Find(request => !perhapsErased.Contains(request.Id));
+        Require(other is null, Law.OperationsSucceed, $"The erasure of another conversation has erased r{other?.Number}.");
+        Saw(Outcome.ErasureByKey, erased.Exists(request => request.Channel == conversation && View.TurnOf(request) is not null));
+        Saw(
+            Outcome.ErasureByKeyAfterDeletion,
+            erased.Exists(request => request.Channel == conversation && deleted.Contains(request.Number))
+        );
+        memory = memory.WithErased(erased.Select(request => request.Id));
     }
 
     public void BackedUp() => backup = (memory, outside.Calls.Count);
@@ -157,7 +195,12 @@ internal sealed partial class Oracle(Installation installation, string customer)
     {
         Saw(withFile ? Outcome.RestoreWithFile : Outcome.RestoreWithoutFile);
         var (restored, calls) = backup!.Value;
-        memory = withFile ? restored.WithErased(memory.ErasedIds) : restored;
+        memory = withFile
+            ? restored.WithErased(memory.ErasedIds) with
+            {
+                InRestoreFile = restored.InRestoreFile.Union(memory.InRestoreFile).Union(memory.Receipts.Keys),
+            }
+            : restored;
         (wasRestored, erasedBeforeRestore) = (true, memory.ErasedIds.Except(restored.ErasedIds));
         answered.Clear();
         foreach (var call in outside.Calls.Skip(calls))
@@ -187,6 +230,9 @@ internal sealed partial class Oracle(Installation installation, string customer)
 
     private bool IsErased(int id) => memory.ErasedIds.Contains(id);
 
+    private IEnumerable<int> IdsOf(Channel? channel) =>
+        first.Keys.Where(request => request.Channel == (channel ?? request.Channel)).Select(request => request.Id);
+
     private IEnumerable<Call> CallsOf(Request request, Target? target = null) =>
         outside.Calls.Where(call => call.Request == request.Number && call.Target == (target ?? call.Target));
 
@@ -210,12 +256,20 @@ internal sealed partial class Oracle(Installation installation, string customer)
     }
 
     /// <summary>What the database must know. A restore takes it back to the time of the backup.</summary>
-    private sealed record Memory(ImmutableDictionary<Request, Receipt> Receipts, ImmutableHashSet<int> ErasedIds)
+    private sealed record Memory(
+        ImmutableDictionary<Request, Receipt> Receipts,
+        ImmutableHashSet<int> ErasedIds,
+        ImmutableHashSet<Request> InRestoreFile
+    )
     {
         public Memory WithErased(IEnumerable<int> ids)
         {
             var erased = ids.ToHashSet();
-            return new(Receipts.RemoveRange(Receipts.Keys.Where(request => erased.Contains(request.Id))), ErasedIds.Union(erased));
+            return new(
+                Receipts.RemoveRange(Receipts.Keys.Where(request => erased.Contains(request.Id))),
+                ErasedIds.Union(erased),
+                InRestoreFile
+            );
         }
     }
 }

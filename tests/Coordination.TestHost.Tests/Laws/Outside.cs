@@ -9,6 +9,12 @@ internal enum Target
     Bank,
     Mailer,
     Model,
+
+    /// <summary>Reserves goods.</summary>
+    Stock,
+
+    /// <summary>Releases them.</summary>
+    Returns,
 }
 
 /// <summary>A call that an agent has begun for a request.</summary>
@@ -26,7 +32,7 @@ internal sealed class Call(Target target, int request, string? key)
         $"the {target} {(HasActed ? "acts" : "does not act")} for r{request}{(key is null ? "" : $" under key {key[..6]}")}";
 }
 
-/// <summary>What lies outside the product: a bank that pays once for each key, a mailer that sends every mail, and the model's prompts.</summary>
+/// <summary>What lies outside the product: a bank and a warehouse that act once for each key, a mailer that sends every mail, and the model's prompts.</summary>
 internal sealed class Outside
 {
     private volatile Trap? trap;
@@ -39,14 +45,11 @@ internal sealed class Outside
     /// <summary>The requests whose turn has trimmed the history.</summary>
     public ConcurrentQueue<int> Trims { get; } = new();
 
-    /// <summary>Pays over HTTP, because only that gives a tool's function its idempotency key. Nothing leaves the process.</summary>
-    public async Task<string> PayAsync(Wish wish, CancellationToken token)
-    {
-        using var http = new HttpMessageInvoker(new EffectHttpHandler(new Bank(this, wish)));
-        using var request = new HttpRequestMessage(HttpMethod.Post, "http://bank.invalid/payments");
-        using var response = await http.SendAsync(request, token);
-        return response.IsSuccessStatusCode ? "paid" : throw new PermanentFailure("The account is closed.");
-    }
+    public Task<string> PayAsync(Wish wish, CancellationToken token) => PostAsync(Target.Bank, wish, token);
+
+    public Task<string> ReserveAsync(Wish wish, CancellationToken token) => PostAsync(Target.Stock, wish, token);
+
+    public Task<string> ReleaseAsync(Wish wish, CancellationToken token) => PostAsync(Target.Returns, wish, token);
 
     public async Task<string> MailAsync(Wish wish, CancellationToken token)
     {
@@ -67,6 +70,15 @@ internal sealed class Outside
             ? Task.Delay(Timeout.Infinite, token)
             : Task.CompletedTask;
 
+    /// <summary>Calls over HTTP, because only that gives a tool's function its idempotency key. Nothing leaves the process.</summary>
+    private async Task<string> PostAsync(Target target, Wish wish, CancellationToken token)
+    {
+        using var http = new HttpMessageInvoker(new EffectHttpHandler(new KeyedTarget(this, target, wish)));
+        using var request = new HttpRequestMessage(HttpMethod.Post, "http://outside.invalid/");
+        using var response = await http.SendAsync(request, token);
+        return response.IsSuccessStatusCode ? "done" : throw new PermanentFailure("The account is closed.");
+    }
+
     private async Task CallAsync(Call call, bool acts, CancellationToken token)
     {
         Calls.Enqueue(call);
@@ -82,13 +94,14 @@ internal sealed class Outside
         public TaskCompletionSource<int> Sprung { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
-    private sealed class Bank(Outside outside, Wish wish) : HttpMessageHandler
+    private sealed class KeyedTarget(Outside outside, Target target, Wish wish) : HttpMessageHandler
     {
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
-            var (key, pays) = (request.Headers.GetValues(EffectHttpHandler.KeyHeader).Single(), wish.Fate != Fate.IsDeclined);
-            await outside.CallAsync(new Call(Target.Bank, wish.Request, key), pays, cancellationToken);
-            return new HttpResponseMessage(pays ? HttpStatusCode.OK : HttpStatusCode.PaymentRequired);
+            var key = request.Headers.GetValues(EffectHttpHandler.KeyHeader).Single();
+            var acts = target != Target.Bank || wish.Fate != Fate.IsDeclined;
+            await outside.CallAsync(new Call(target, wish.Request, key), acts, cancellationToken);
+            return new HttpResponseMessage(acts ? HttpStatusCode.OK : HttpStatusCode.PaymentRequired);
         }
     }
 }

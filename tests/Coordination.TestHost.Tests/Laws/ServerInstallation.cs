@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Coordination.Operations;
 using Coordination.Persistence;
 using Coordination.Store;
@@ -58,6 +59,9 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
 
     public override Task PassAsync(TimeSpan time) => Task.CompletedTask;
 
+    public override async Task<DbConnection> ConnectAsync() => await OpenAsync(TeamDatabase);
+
+    /// <summary>The cancellations of an interrupting message arrive, because their repair would take minutes.</summary>
     public override async Task LoseSubmissionAsync(Func<RunClient, Task> call)
     {
         await using var client = new ServiceCollection()
@@ -69,6 +73,7 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
             connection,
             "DELETE FROM coordination.outbox WHERE message_type LIKE 'run.submit.%' AND due_at > now() + interval '30 minutes'"
         );
+        await MarkerScan.QueryAsync(connection, "UPDATE coordination.outbox SET due_at = now() WHERE message_type LIKE 'run.cancel.%'");
     }
 
     /// <summary>Stops the application without a grace period. The fault suites kill real processes.</summary>
@@ -172,9 +177,9 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
         return services.BuildServiceProvider();
     }
 
-    private async Task<NpgsqlConnection> OpenAsync()
+    private async Task<NpgsqlConnection> OpenAsync(string? connectionString = null)
     {
-        var connection = new NpgsqlConnection($"{current};Pooling=false");
+        var connection = new NpgsqlConnection($"{connectionString ?? current};Pooling=false");
         await connection.OpenAsync(Token);
         return connection;
     }

@@ -56,10 +56,10 @@ internal sealed record Prompt(Wish Wish, IReadOnlyList<string> Messages, IReadOn
         Acts.Any(act => act.Target == target && (act.Wish == Wish || (act.Wish.Order == Wish.Order && act.MayHaveHappened)));
 }
 
-/// <summary>A model whose answer depends only on its prompt. It pays an order and sends its mail, unless the prompt shows them.</summary>
+/// <summary>A model whose answer depends only on its prompt. It reserves, pays an order and sends its mail, unless the prompt shows them.</summary>
 internal sealed class StrictModel(Outside outside) : IChatClient
 {
-    /// <summary>Under these instructions it calls no tool that needs an approval.</summary>
+    /// <summary>Under these instructions it calls no tool that may need an approval.</summary>
     public const string Cautious = "Ask for a photo first.";
 
     public async Task<ChatResponse> GetResponseAsync(
@@ -72,24 +72,26 @@ internal sealed class StrictModel(Outside outside) : IChatClient
         var wish = prompt.Wish;
         outside.Prompts.Enqueue(prompt);
         var isPaid = prompt.IsDoneWith(Target.Bank);
-        if (prompt.Problem is not null || wish.Fate == Fate.FailsBeforePaying || (isPaid && wish.Fate == Fate.FailsAfterPaying))
+        var mustReserve = wish.Reserves && !prompt.Acts.Any(act => act.Target == Target.Stock && act.Wish == wish);
+        var fails = wish.Fate == Fate.FailsBeforePaying || (isPaid && wish.Fate == Fate.FailsAfterPaying);
+        if (prompt.Problem is not null || (fails && !mustReserve))
             throw new HttpRequestException(prompt.Problem ?? "The prompt is refused.", null, HttpStatusCode.BadRequest);
 
         var tool =
-            !isPaid ? Tools.PaymentFor(wish.Fate)
+            mustReserve ? Tools.Reserve
+            : !isPaid ? Tools.PaymentFor(wish.Fate)
             : !prompt.IsDoneWith(Target.Mailer) ? Tools.MailFor(wish.Fate)
             : null;
-        if (tool is null || (options?.Instructions == Cautious && Tools.NeedsApproval(tool)))
+        if (tool is null || (options?.Instructions == Cautious && Tools.MayNeedApproval(tool)))
         {
             await outside.PassTrapAsync(Target.Model, wish.Request, cancellationToken);
-            return new(new ChatMessage(ChatRole.Assistant, wish.Reply)) { FinishReason = ChatFinishReason.Stop };
+            return Response(new TextContent(wish.Reply), ChatFinishReason.Stop);
         }
 
         var arguments = new Dictionary<string, object?> { ["order"] = wish.Order, ["wish"] = $"{wish}" };
-        return new(new ChatMessage(ChatRole.Assistant, [new FunctionCallContent($"{tool}_r{wish.Request}", tool, arguments)]))
-        {
-            FinishReason = ChatFinishReason.ToolCalls,
-        };
+        if (tool == Tools.PayAmount)
+            arguments["cents"] = wish.Cents;
+        return Response(new FunctionCallContent($"{tool}_r{wish.Request}", tool, arguments), ChatFinishReason.ToolCalls);
     }
 
     public IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
@@ -101,4 +103,11 @@ internal sealed class StrictModel(Outside outside) : IChatClient
     public object? GetService(Type serviceType, object? serviceKey = null) => null;
 
     public void Dispose() { }
+
+    private static ChatResponse Response(AIContent content, ChatFinishReason reason) =>
+        new(new ChatMessage(ChatRole.Assistant, [content]))
+        {
+            FinishReason = reason,
+            Usage = new() { InputTokenCount = 90, OutputTokenCount = 10 },
+        };
 }

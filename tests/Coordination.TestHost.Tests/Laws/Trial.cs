@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Coordination.Client;
 using Coordination.Contracts.V1;
 using Coordination.Workers;
@@ -38,7 +39,7 @@ internal sealed class Trial
 
     public Violation? Violation { get; private set; }
 
-    private RunClient People => Installation.Operator.GetRequiredService<RunClient>();
+    public RunClient People => Installation.Operator.GetRequiredService<RunClient>();
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -65,39 +66,65 @@ internal sealed class Trial
 
     public override string ToString() =>
         $"Seed {History.Seed} breaks {Violation?.Law}: {Violation?.Message}\n"
-        + $"  Conversations are kept for {History.KeepConversations.Days} days.\n{string.Join('\n', story)}\n";
+        + $"  Conversations are kept for {History.KeepConversations.Days} days, and the {History.KeepsAnswers} agent keeps its answers.\n{string.Join('\n', story)}\n";
 
-    public async Task SendAsync(Request request, RunClient runs, bool isLost = false)
+    public async Task SendAsync(Send send, RunClient runs, bool isLost = false)
     {
+        var request = send.Request;
+
         // The manual forbids this: the key starts a new run.
         if (!request.IsTurn && Oracle.HasLapsed(request.Id))
             return;
-        var wish = request.WishOf(Customer);
+        await using var connection = send.InTransaction ? await Installation.ConnectAsync() : null;
+        await using var transaction = connection is null ? null : await connection.BeginTransactionAsync(Token);
         try
         {
-            var run = await (
-                Installation.Build.OptionalMembers switch
-                {
-                    0 => SendAsync(new Ask($"{wish}")),
-                    1 => SendAsync(new AskWithLocale($"{wish}")),
-                    _ => SendAsync(new AskWithMedium($"{wish}")),
-                }
-            );
-            Tell($"r{request.Number} is accepted as run {$"{run}"[^6..]}");
-            Oracle.Accepted(request, run, isLost);
+            var runId = await SubmitAsync(send, runs, transaction);
+            Tell($"r{request.Number} is accepted as run {$"{runId}"[^6..]}");
+            Oracle.Accepted(send, runId, isLost);
         }
         catch (InvalidOperationException refusal) when (refusal is ConversationException || !request.IsTurn)
         {
             Tell($"r{request.Number} is refused: {refusal.Message}");
-            Oracle.Refused(request);
+            if (refusal is ConversationException { Cause: ConversationRefusal.Busy } busy)
+                Oracle.RefusedAsBusy(send, busy);
+            else
+                Oracle.Refused(request);
         }
 
-        Task<RunHandle<Reply>> SendAsync<TInput>(TInput input)
+        // A refusal leaves the transaction unchanged, so the caller commits after it too.
+        await (transaction?.CommitAsync(Token) ?? Task.CompletedTask);
+    }
+
+    /// <summary>Calls the client, and tells the oracle nothing.</summary>
+    public Task<Guid> SubmitAsync(Send send, RunClient runs, DbTransaction? transaction)
+    {
+        var wish = send.Request.WishOf(Customer);
+        return Installation.Build.OptionalMembers switch
         {
-            var (contract, options) = (Agents.ContractOf<TInput>(request.Channel), new SubmitOptions { Labels = [new(Label, Customer)] });
-            return request.IsTurn
-                ? runs.Conversation(contract, Customer, plan: WithinADay).SendAsync(input, wish.Marker, options, Token)
-                : runs.SubmitAsync(contract, input, options with { IdempotencyKey = wish.Marker }, WithinADay, Token);
+            0 => SubmitAsync(new Ask($"{wish}")),
+            1 => SubmitAsync(new AskWithLocale($"{wish}")),
+            _ => SubmitAsync(new AskWithMedium($"{wish}")),
+        };
+
+        async Task<Guid> SubmitAsync<TInput>(TInput input)
+        {
+            var contract = Agents.ContractOf<TInput>(send.Request.Channel);
+            var options = new SubmitOptions { Labels = [new(Label, Customer)] };
+            if (!send.Request.IsTurn)
+            {
+                options = options with { IdempotencyKey = wish.Marker };
+                return transaction is null
+                    ? await runs.SubmitAsync(contract, input, options, WithinADay, Token)
+                    : await runs.SubmitInTransactionAsync(transaction, contract, input, options, WithinADay, Token);
+            }
+
+            var budget = send.Tokens is { } tokens ? new RunBudget { Tokens = tokens, WhenUsedUp = "fail" } : null;
+            options = options with { WhenBusy = send.WhenBusy, ConversationBudget = budget };
+            var conversation = runs.Conversation(contract, Customer, plan: WithinADay);
+            return transaction is null
+                ? await conversation.SendAsync(input, wish.Marker, options, Token)
+                : await conversation.SendInTransactionAsync(transaction, input, wish.Marker, options, Token);
         }
 
         static void WithinADay(PlanBuilder plan) => plan.Within(TimeSpan.FromDays(1));
@@ -132,6 +159,9 @@ internal sealed class Trial
     /// <exception cref="Laws.Violation">A law is broken.</exception>
     public async Task CheckAsync()
     {
+        // A host first waits for a submission that may only be late, and repeats a lost cancellation only in its sweep.
+        if (Oracle.IsInterrupting && Oracle.HasLostTurn)
+            await Installation.PassAsync(Installation.RepairTime);
         View view;
         do
         {
@@ -157,7 +187,7 @@ internal sealed class Trial
         if (held is null || !Oracle.Answered(held, approves: null))
             return false;
         Tell("the operator releases a held step");
-        Oracle.Saw(Outcome.HeldByNewPrompt);
+        Oracle.Held(held);
         await People.AnswerAsync(held.RunId, held.StepId, held.QuestionId, "keep-answers", "operator", Token);
         return true;
     }

@@ -2,7 +2,7 @@ using Coordination.Workers;
 
 namespace Coordination.TestHost.Tests.Laws;
 
-internal sealed record Turn(Channel Channel, int Request, Guid RunId, TurnStatus Status)
+internal sealed record Turn(Channel Channel, int Number, int Request, Guid RunId, TurnStatus Status)
 {
     public bool IsOpen => Status is TurnStatus.Queued or TurnStatus.Running;
 }
@@ -17,6 +17,11 @@ internal sealed record View(IReadOnlyList<Turn> Turns, IReadOnlyDictionary<Guid,
 
     public Turn? TurnOf(Request request) => Turns.FirstOrDefault(turn => turn.Request == request.Number);
 
+    /// <summary>Returns the earlier turns of a turn's conversation, in their order.</summary>
+    public IEnumerable<Turn> Before(Turn own) => Turns.Where(turn => turn.Channel == own.Channel && turn.Number < own.Number);
+
+    public bool IsBusy(Channel channel) => Turns.Any(turn => turn.Channel == channel && turn.IsOpen);
+
     /// <summary>Reads in the order of a run's life, so that a view of a working product does not look settled.</summary>
     public static async Task<View> ReadAsync(
         RunClient runs,
@@ -30,7 +35,9 @@ internal sealed record View(IReadOnlyList<Turn> Turns, IReadOnlyDictionary<Guid,
         foreach (var channel in new[] { Channel.Handwritten, Channel.Hosted })
         {
             var stored = await runs.Conversation(Agents.ContractOf<Ask>(channel), customer).GetTurnsAsync(cancellationToken: token);
-            turns.AddRange(stored.Select(turn => new Turn(channel, Wish.Parse(turn.Input.Prompt).Request, turn.RunId, turn.Status)));
+            turns.AddRange(
+                stored.Select(turn => new Turn(channel, turn.Number, Wish.Parse(turn.Input.Prompt).Request, turn.RunId, turn.Status))
+            );
         }
 
         Dictionary<Guid, RunInfo> found = [];
