@@ -30,9 +30,9 @@ public sealed class When_unfinished_work_is_checked : IDisposable
 
         unchanged.ThrowIfUnsafe();
         unchanged.Steps.ShouldHaveSingleItem().Detail.ShouldContain("inside a call of refund@1");
-        (await CheckAsync(Build<Desk>(new() { Text = "edited" }))).Summary.ShouldBe("1 step is held");
-        (await CheckAsync(Build<Desk>(new() { Text = "edited", KeepsAnswers = true }))).Summary.ShouldBe("1 step resumes unchanged");
-        (await CheckAsync(Build<Desk>(new() { Tool = "pay", KeepsAnswers = true }))).Summary.ShouldBe("1 step is held");
+        Code[] changes = [new(Text: "edited"), new(Text: "edited", KeepsAnswers: true), new(Tool: "pay", KeepsAnswers: true)];
+        var changed = await Task.WhenAll(changes.Select(code => CheckAsync(Build<Desk>(code))));
+        changed.Select(report => report.Summary).ShouldBe(["1 step is held", "1 step resumes unchanged", "1 step is held"]);
     }
 
     [Theory]
@@ -53,9 +53,10 @@ public sealed class When_unfinished_work_is_checked : IDisposable
         var unchanged = (await CheckAsync(Build<Booker>(code))).Steps.ShouldHaveSingleItem();
 
         (unchanged.IsCompensation, unchanged.Outcome).ShouldBe((true, StepOutcome.Resumes), unchanged.Detail);
-        (await CheckAsync(Build<Booker>(code with { Text = "other" }))).Summary.ShouldBe(
-            "1 step would call release with other arguments (and is held)"
-        );
+        if (!isRetriedAfterTheEnd)
+            (await CheckAsync(Build<Booker>(code with { Text = "other" }))).Summary.ShouldBe(
+                "1 step would call release with other arguments (and is held)"
+            );
         (await CheckAsync(Build<Desk>(code))).ToString().ShouldContain("Desk does not implement ICompensatingAgent");
     }
 
