@@ -110,6 +110,10 @@ public sealed class The_analyzer
         "class A : Echo<int>, ICompensatingAgent<int, int> { public Task CompensateAsync(int i, int o, AgentContext c, CancellationToken t)",
         1
     )]
+    [InlineData(
+        "class A : Echo<int>, ICleanUpAgent<int> { public Task CleanUpAsync(int i, PerformedEffects e, AgentContext c, CancellationToken t)",
+        1
+    )]
     [InlineData("class A : Echo<int> { Task HelpAsync(AgentContext c)", 0)]
     public async Task Examines_only_the_methods_that_a_worker_calls(string method, int reports) =>
         (await DiagnosticsOfAsync("", method + """{ new HttpClient().DeleteAsync("/"); return null!; } }""")).Count.ShouldBe(reports);
