@@ -17,6 +17,9 @@ internal sealed record TurnAct(string Name, JsonElement? Arguments, string Outco
 
     /// <summary>The values that identify an effect. They are shown even if its arguments are too long.</summary>
     public string? Scope { get; init; }
+
+    /// <summary>Whether the turn's clean-up has made the call.</summary>
+    public bool IsCleanUp { get; init; }
 }
 
 /// <summary>
@@ -50,7 +53,7 @@ internal static class ActMessages
             messages[0]!["additionalProperties"]![ConversationRules.InterruptedInput] = input;
         }
 
-        var listed = acts.TakeLast(MaxActs).ToList();
+        var listed = acts.TakeLast(MaxActs).OrderBy(act => act.IsCleanUp).ToList();
         foreach (var (index, act) in listed.Index())
         {
             // The strictest providers take nine letters or digits.
@@ -76,9 +79,15 @@ internal static class ActMessages
         }
 
         var more = acts.Count > MaxActs ? "; and more calls" : "";
-        var calls = acts.Count == 0 ? "" : $" These calls were not reversed: {string.Join("; ", listed.Select(Line))}{more}.";
+        var calls =
+            acts.Count == 0 ? ""
+            : listed[^1].IsCleanUp
+                ? $" It had made these calls: {Lines(isCleanUp: false)}{more}. To release what it had reserved, its clean-up then made these calls: {Lines(isCleanUp: true)}. Nothing else was reversed."
+            : $" These calls were not reversed: {Lines(isCleanUp: false)}{more}.";
         messages.Add(Message("assistant", TextContent($"[This turn {ending}.{calls}]")));
         return JsonExcerpt.Write(messages);
+
+        string Lines(bool isCleanUp) => string.Join("; ", listed.Where(act => act.IsCleanUp == isCleanUp).Select(Line));
     }
 
     /// <summary>Stands in for the message of an agent that has not added it to the history: the input's only text, or else its JSON.</summary>

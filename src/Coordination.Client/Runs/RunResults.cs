@@ -62,7 +62,7 @@ internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvi
             if (time.GetElapsedTime(started) >= timeout)
             {
                 throw new TimeoutException(
-                    $"Run {runId} has not ended after {timeout.TotalSeconds:0.#} s; it is {run?.Status ?? (unavailable is null ? "not known yet: is a host running?" : "not known: the database is not responding")}.",
+                    $"Run {runId} has not ended after {timeout.TotalSeconds:0.#} s; it is {run?.Status ?? (unavailable is null ? "not known yet, so check that a host is running" : "not known: the database is not responding")}.",
                     unavailable
                 );
             }

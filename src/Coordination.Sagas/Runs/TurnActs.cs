@@ -95,7 +95,8 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
         work.QueryAsync(
             $"""
             SELECT * FROM (
-              SELECT effect_key, tool, status, scope, created_at, row_number() OVER (ORDER BY class = 'idempotent', created_at DESC) AS place
+              SELECT effect_key, tool, status, scope, compensating, created_at,
+                row_number() OVER (ORDER BY class = 'idempotent', created_at DESC) AS place
               FROM coordination.effect
               WHERE run_id = {runId} AND class <> 'pure' AND status NOT IN ('failed', 'retryable', 'notdone')
                 AND (NOT compensating OR EXISTS (
@@ -108,6 +109,7 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
                     new TurnAct(row.Text("tool"), null, row.Text("status") == "succeeded" ? TurnAct.Done : TurnAct.Unknown)
                     {
                         Scope = row.Text("scope"),
+                        IsCleanUp = row.Bool("compensating"),
                     }
                 ),
             cancellationToken

@@ -83,7 +83,13 @@ internal sealed class StepPredictor(IServiceProvider services)
         return second.Course!.Diverged?.Difference is { } difference && difference.Call.Split('@')[0] == changed.Name.Split('@')[0]
             ? prediction with
             {
-                Detail = Prediction.Describe(difference),
+                Detail =
+                    Prediction.Describe(difference)
+                    + (
+                        changed.IsPrompt && !agent.Options.KeepModelAnswers
+                            ? "\n  If you have edited the prompt, set the agent's option KeepModelAnswers, and the step keeps its recorded answers."
+                            : ""
+                    ),
                 Change = changed.Kind == RequestKind.Effect ? ChangeOf(difference) : null,
             }
             : prediction;

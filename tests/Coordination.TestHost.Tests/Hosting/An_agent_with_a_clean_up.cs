@@ -122,7 +122,7 @@ public sealed class An_agent_with_a_clean_up
 
         var run = await test.RunToEndAsync(failed.RunId);
         (run.Status, run.Reason, run.Detail).ShouldBe((RunInfo.Failed, ReasonCode.NonRetryable, "Sold out."));
-        (await test.RunToEndAsync(next)).Value.Text.ShouldMatch("(?s)reserve.*release");
+        (await test.RunToEndAsync(next)).Value.Text.ShouldMatch("made these calls: reserve.*its clean-up then made these calls: release");
 
         var reads = test.Services.GetRequiredService<Reads>();
         var file = await new RunPageReads(reads, new Monitor.RunListReads(reads)).FileAsync(
@@ -132,6 +132,22 @@ public sealed class An_agent_with_a_clean_up
         var lane = Monitor.RunTimeline.Of(file, test.Now()).Lanes.Single(lane => lane.Undo);
         lane.Status.ShouldBe("failed");
         lane.Bars.Where(bar => bar.Kind == "undo").Select(bar => bar.Detail).ShouldBe(["clean-up", "clean-up"]);
+    }
+
+    [Fact]
+    public async Task Lets_the_test_host_skip_time_for_a_turn_that_waits_for_an_earlier_one()
+    {
+        await using var test = await StartAsync(
+            async (job, context, token) =>
+            {
+                await context.SleepAsync(TimeSpan.FromHours(job == "first" ? 1 : 0), token);
+                return job;
+            }
+        );
+        var chat = test.Runs.Conversation(Desk, "ada");
+        await chat.SendAsync(new("first"), "1");
+
+        (await test.RunToEndAsync(await chat.SendAsync(new("second"), "2"))).Value.Text.ShouldBe("second");
     }
 
     [Fact]

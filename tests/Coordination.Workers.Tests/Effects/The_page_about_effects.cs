@@ -212,15 +212,17 @@ public sealed partial class The_page_about_effects
     public void Shows_the_code_that_stands_here()
     {
         string[] pages = ["effects", "retries", "models", "replay"];
-        static string Lines(string text) => string.Join('\n', text.Split('\n').Select(line => line.Trim()).Where(line => line.Length > 0));
+        // The formatter breaks lines and adds commas where the page does not.
+        static string Bare(string text) => string.Concat(text.Split(' ', '\n', ','));
         string[] tests =
         [
             $"Workers.Tests/Effects/{nameof(The_page_about_effects)}",
             $"Workers.Tests/Effects/{nameof(A_sleep_in_a_test)}",
+            "Models.Tests/Agents/When_a_loop_runs_in_parallel",
             "Models.Tests/Frameworks/A_hosted_workflow",
             "Models.Tests/Frameworks/A_Semantic_Kernel",
         ];
-        var code = Lines(string.Concat(tests.Select(test => File.ReadAllText(Repository.Path($"tests/Coordination.{test}.cs")))));
+        var code = Bare(string.Concat(tests.Select(test => File.ReadAllText(Repository.Path($"tests/Coordination.{test}.cs")))));
         var blocks = pages
             .SelectMany(page => CodeBlock().Matches(File.ReadAllText(Repository.Path($"docs/guides/{page}.md"))))
             .Select(match => match.Groups["code"].Value)
@@ -228,7 +230,7 @@ public sealed partial class The_page_about_effects
         blocks.Count.ShouldBeGreaterThan(5);
         foreach (var block in blocks)
         {
-            code.ShouldContain(Lines(block), Case.Sensitive);
+            code.ShouldContain(Bare(block), Case.Sensitive);
         }
     }
 
