@@ -38,7 +38,7 @@ public sealed partial record ManualBlock(string Page, int Line, string Mark, str
     public bool IsForTests => Mark == Commands;
 
     /// <summary>A whole program of C#, not a part of one.</summary>
-    public bool IsProgram => Mark == "csharp" && Text.Split('\n')[0].Split(' ') is ["using", [.., ';']];
+    public bool IsProgram => Mark == "csharp" && (FileName == "Program.cs" || Text.Split('\n')[0].Split(' ') is ["using", [.., ';']]);
 
     /// <summary>Global usings, which are built together with the program of their page.</summary>
     public bool IsGlobalUsings => FileName == "GlobalUsings.cs";
