@@ -7,7 +7,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Coordination.Analyzers;
 
-/// <summary>Reports code that a replay repeats or changes, undeclared failures, and uses of typed contracts that always throw.</summary>
+/// <summary>Reports code that a replay repeats or changes, undeclared failures, agents without a contract, and uses of typed contracts that always throw.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class AgentAnalyzer : DiagnosticAnalyzer
 {
@@ -20,7 +20,8 @@ public sealed class AgentAnalyzer : DiagnosticAnalyzer
             Rules.UndeclaredFailure,
             Rules.IndirectMistake,
             Rules.SideEffectInFinally,
-            Rules.UnnamedBranch
+            Rules.UnnamedBranch,
+            Rules.AgentWithoutContract
         );
 
     public override void Initialize(AnalysisContext context)
@@ -31,6 +32,10 @@ public sealed class AgentAnalyzer : DiagnosticAnalyzer
         context.RegisterSymbolStartAction(CollectMembers, SymbolKind.NamedType);
         context.RegisterOperationAction(
             at => Report(at.ReportDiagnostic, AgentRegistrations.Check((IInvocationOperation)at.Operation, at.Compilation)),
+            OperationKind.Invocation
+        );
+        context.RegisterOperationAction(
+            at => Report(at.ReportDiagnostic, AgentRegistrations.SuggestContract((IInvocationOperation)at.Operation)),
             OperationKind.Invocation
         );
         context.RegisterOperationAction(

@@ -3,15 +3,35 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Coordination.Analyzers;
 
-/// <summary>COORD004 for <c>AddAgent</c>: a class that the worker's <c>AgentAdapter</c> refuses for its contract.</summary>
+/// <summary>Checks the calls of <c>AddAgent</c>.</summary>
 internal static class AgentRegistrations
 {
+    /// <summary>COORD009: an agent that is registered by a string.</summary>
+    public static IEnumerable<Diagnostic> SuggestContract(IInvocationOperation call)
+    {
+        if (
+            AgentOf(call) is { } agent
+            && Argument(call, "agentType") is { } name
+            && ShapesOf(agent) is [{ TypeArguments: [var input, var output] }]
+        )
+        {
+            yield return Diagnostic.Create(
+                Rules.AgentWithoutContract,
+                name.Syntax.GetLocation(),
+                Short(agent),
+                Short(input),
+                Short(output),
+                name.Syntax
+            );
+        }
+    }
+
+    /// <summary>COORD004: a class that the worker's <c>AgentAdapter</c> refuses for its contract.</summary>
     public static IEnumerable<Diagnostic> Check(IInvocationOperation call, Compilation compilation)
     {
         if (
-            call.TargetMethod is not { Name: "AddAgent", TypeArguments: [var agent], ContainingAssembly.Name: "Coordination.Workers" }
-            || call.Arguments.FirstOrDefault(one => one.Parameter?.Name == "contract")?.Value.Unconverted().Type
-                is not INamedTypeSymbol { TypeArguments: [var input, var output] } contract
+            AgentOf(call) is not { } agent
+            || Argument(call, "contract")?.Unconverted().Type is not INamedTypeSymbol { TypeArguments: [var input, var output] } contract
             || contract.FullName() != "Coordination.Contracts.AgentContract"
             || !IsKnown(agent)
             || !IsKnown(contract)
@@ -20,7 +40,7 @@ internal static class AgentRegistrations
             yield break;
         }
 
-        var shapes = agent.AllInterfaces.Where(one => one.FullName() == "Coordination.Workers.IAgent").ToList();
+        var shapes = ShapesOf(agent);
         var needed = $"IAgent<{Short(input)}, {Short(output)}>";
         var (cause, remedy) =
             agent.IsAbstract ? ("it is abstract", $"Register a concrete class that implements {needed}")
@@ -41,6 +61,17 @@ internal static class AgentRegistrations
         bool Fits(INamedTypeSymbol shape) =>
             compilation.ClassifyCommonConversion(shape, shape.OriginalDefinition.Construct(input, output)).IsIdentity;
     }
+
+    private static ITypeSymbol? AgentOf(IInvocationOperation call) =>
+        call.TargetMethod is { Name: "AddAgent", TypeArguments: [var agent], ContainingAssembly.Name: "Coordination.Workers" }
+            ? agent
+            : null;
+
+    private static IOperation? Argument(IInvocationOperation call, string parameter) =>
+        call.Arguments.FirstOrDefault(one => one.Parameter?.Name == parameter)?.Value;
+
+    private static List<INamedTypeSymbol> ShapesOf(ITypeSymbol agent) =>
+        [.. agent.AllInterfaces.Where(one => one.FullName() == "Coordination.Workers.IAgent")];
 
     /// <summary>Whether the type is the same at run time: it has no type parameter, and no part that the compiler cannot find.</summary>
     private static bool IsKnown(ITypeSymbol type) =>

@@ -24,8 +24,7 @@ internal static class FinallyBlocks
 
     private static bool IsAct(IInvocationOperation call) =>
         (call.IsOnContext() && call.TargetMethod.Name is "Effect" or "Transaction" or "CallAsync" or "CallMcpAsync")
-        || (call.TargetMethod.ContainingType.FullName(), call.TargetMethod.Name)
-            is ("Coordination.Workers.RunClient", "SubmitAsync" or "SendAsync");
+        || call.SubmitsOrSends();
 
     /// <summary>A call whose result is unused is made for its side effect. Semaphores, logs and metrics belong to one execution, so they may be used there.</summary>
     private static bool IsCommandToService(IInvocationOperation call, ReplayedCode code) =>

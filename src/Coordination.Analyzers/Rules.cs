@@ -79,4 +79,13 @@ internal static class Rules
         DiagnosticSeverity.Info,
         isEnabledByDefault: true
     );
+
+    public static readonly DiagnosticDescriptor AgentWithoutContract = new(
+        "COORD009",
+        "An agent is registered by a string",
+        "The compiler cannot check calls of {0}. Declare 'new AgentContract<{1}, {2}>({3})', and pass it to AddAgent and to the callers. It also changes the defaults to strict replay and 64 slots.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
 }

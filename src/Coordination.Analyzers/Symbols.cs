@@ -21,6 +21,11 @@ internal static class Symbols
 
     public static bool IsOnContext(this IInvocationOperation call) => call.Receiver()?.Type.IsA(StepBody.Context) == true;
 
+    /// <summary>Whether the call submits a run, or sends a message to a run or a conversation.</summary>
+    public static bool SubmitsOrSends(this IInvocationOperation call) =>
+        call.TargetMethod.ContainingType.FullName() is "Coordination.Workers.RunClient" or "Coordination.Workers.AgentConversation"
+        && call.TargetMethod.Name is "SubmitAsync" or "SubmitInTransactionAsync" or "SendAsync" or "SendInTransactionAsync";
+
     /// <summary>Whether the operation or a part of it is the agent's context.</summary>
     public static bool UsesContext(this IOperation operation) =>
         operation.DescendantsAndSelf().Any(part => part.Type.IsA(StepBody.Context));

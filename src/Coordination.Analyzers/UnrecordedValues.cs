@@ -9,8 +9,9 @@ internal static class UnrecordedValues
     public static IEnumerable<Diagnostic> Check(StepBody body)
     {
         var reported = new HashSet<IOperation>();
+        // The calls that release 0.4 did not examine are left to COORD006, so that a program of that release gets no new warning.
         return from call in body.Calls
-            where IsJournaled(call)
+            where IsJournaled(call) || (body is ReplayedCode && call.SubmitsOrSends())
             from argument in call.Arguments
             from source in body.SourcesOf(argument.Value)
             let remedy = RemedyFor(source)

@@ -193,6 +193,7 @@ public sealed class The_analyzer
         "skipped when a waiting step is cancelled"
     )]
     [InlineData("""await Release(); Task Release() => context.CallAsync("p", Agents.Payer, input);""", "ICleanUpAgent.CleanUpAsync")]
+    [InlineData("""var run = await runs.SubmitInTransactionAsync(db, plan);""", "ICleanUpAgent.CleanUpAsync")]
     [InlineData("""await db.AddAsync(input).ConfigureAwait(false);""", "runs at every suspension")]
     public Task Reports_a_side_effect_in_finally(string code, string text) =>
         ShouldReportAsync($$"""try { await context.SleepAsync(default); } finally { {{code}} }""", "COORD007", text);
@@ -201,6 +202,17 @@ public sealed class The_analyzer
     [InlineData("""await Parallel.ForAsync(0, 2, async (i, _) => await context.Read("r", context.Now(), _ => Task.FromResult(i)));""")]
     [InlineData("""await Task.WhenAll(new[] { 1 }.Select(_ => Task.Run(() => Label()))); Guid Label() => context.NewId();""")]
     public Task Reports_a_value_at_the_start_of_an_unnamed_branch(string code) => ShouldReportAsync(code, "COORD008", "context.Branch");
+
+    [Fact]
+    public Task Suggests_the_contract_of_an_agent_that_is_registered_by_a_string() =>
+        ShouldReportAsync("""services.AddAgent<User>("payer");""", "COORD009", """new AgentContract<Payout, Receipt>("payer")""");
+
+    [Theory]
+    [InlineData("""await runs.SubmitInTransactionAsync(db, plan, new() { RunId = Guid.NewGuid() });""")]
+    [InlineData("""await runs.Conversation(Agents.Payer, "k").SendAsync(input, $"{Guid.NewGuid()}");""")]
+    [InlineData("""await runs.Conversation(Agents.Payer, "k").SendInTransactionAsync(db, input, $"{Guid.NewGuid()}");""")]
+    public Task Reports_an_unrecorded_value_in_a_transaction_or_a_turn_under_a_later_rule(string code) =>
+        ShouldReportAsync(code, "COORD006", "context.NewId()");
 
     [Theory]
     [InlineData("default", "")]
