@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -9,6 +10,7 @@ namespace Coordination.Contracts;
 /// exponent, a leading plus or trailing zeros (<c>1e2</c>, <c>100.0</c> and <c>100</c> are equal). Hashes of arguments and scopes are
 /// computed from this form. Normalization follows Unicode 14.0 in every process, with or without ICU.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CanonicalJson
 {
     private static readonly JsonWriterOptions Compact = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };

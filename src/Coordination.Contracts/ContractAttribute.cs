@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Coordination.Contracts;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace Coordination.Contracts;
 /// a new type with the next major version. <see cref="Minor"/> increases with every additive, optional change.
 /// </summary>
 [AttributeUsage(AttributeTargets.Class, Inherited = false)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ContractAttribute(string name, int major, int minor) : Attribute
 {
     /// <summary>The name in kebab case, for example <c>run.submit</c>.</summary>

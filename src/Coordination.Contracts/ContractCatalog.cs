@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Reflection;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Contracts;
 
 /// <summary>Lists the message contracts of this package. The list is explicit: other types in the assembly are not contracts.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ContractCatalog
 {
     private static readonly Dictionary<string, ContractInfo> ById;

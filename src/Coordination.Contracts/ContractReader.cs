@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -11,6 +12,7 @@ namespace Coordination.Contracts;
 /// members), shape (no unknown, missing or null members), and the message's own rules. It never guesses or substitutes a value, and never
 /// throws because of the received data.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ContractReader
 {
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);

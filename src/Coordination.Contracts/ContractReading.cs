@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Contracts;
 
 /// <summary>The result of reading a body: a valid message, or the reasons why it was refused.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ContractReading
 {
     /// <summary>The message, or null if it was refused.</summary>
@@ -22,6 +24,7 @@ public sealed record ContractReading
 }
 
 /// <summary>The result of reading the envelope headers: an envelope, or the validation errors.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EnvelopeReading
 {
     /// <summary>The envelope, or null if a header is missing or malformed.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Contracts;
 
 /// <summary>Validates what a message's JSON shape cannot express: ranges, formats and dependencies between members.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ContractRules
 {
     /// <summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Coordination.Contracts;
 
 /// <summary>The metadata that accompanies every body as transport headers: its sender, cause, correlation, lifetime and budget.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Envelope
 {
     /// <summary>The id of this message, which is the same on every redelivery. In AMQP it is the <c>message-id</c> property.</summary>
@@ -54,6 +57,7 @@ public sealed record Envelope
 }
 
 /// <summary>Identifies the sender of a message.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Sender
 {
     /// <summary>The agent type or service, for example <c>refund</c>.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 
 namespace Coordination.Contracts;
@@ -6,6 +7,7 @@ namespace Coordination.Contracts;
 /// Maps the envelope to transport headers. All values are strings and all names are lowercase. The message id is the AMQP
 /// <c>message-id</c>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class EnvelopeHeaders
 {
     /// <summary>The contract id, for example <c>run.submit.v1</c>. Required.</summary>

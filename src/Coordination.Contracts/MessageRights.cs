@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Contracts;
@@ -6,6 +7,7 @@ namespace Coordination.Contracts;
 /// Defines who may send each message and where it is routed. Endpoints authorize incoming messages with this table, and hosts the messages
 /// in the outbox. Every new contract needs an entry.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MessageRights
 {
     private static readonly Dictionary<string, MessageRight> ById;
@@ -67,6 +69,7 @@ public static class MessageRights
 }
 
 /// <summary>An entry of <see cref="MessageRights"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MessageRight
 {
     internal MessageRight(ContractInfo contract, MessageSenders senders, MessageReceiver receiver) =>
@@ -86,6 +89,7 @@ public sealed class MessageRight
 /// The allowed senders of a message. The host may send every message, because it also acts on behalf of authenticated users.
 /// </summary>
 [Flags]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MessageSenders
 {
     /// <summary>Only the host.</summary>
@@ -108,6 +112,7 @@ public enum MessageSenders
 }
 
 /// <summary>The destination of a message.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MessageReceiver
 {
     /// <summary>The queue of the run saga.</summary>

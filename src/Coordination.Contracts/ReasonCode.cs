@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Coordination.Contracts;
 
 /// <summary>
@@ -93,6 +95,7 @@ public static class ReasonCode
 }
 
 /// <summary>Classifies the failure of a step. An unknown class is treated as <see cref="Permanent"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FailureClass
 {
     /// <summary>A retry may succeed.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Net.Mime;
 
 namespace Coordination.Persistence;
 
 /// <summary>The names of headers, queues and exchanges. They are part of the public contract.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Wire
 {
     /// <summary>The content type of all bodies, which are plain JSON. The headers identify their contract.</summary>

@@ -1,8 +1,9 @@
+using System.ComponentModel;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
 
-/// <summary>Starts a plan: <c>Plan.Named("triage").Step("a", "reader", new { id }).Step("b", "writer", after: ["a"])</c>.</summary>
+/// <summary>Starts a plan: <c>var plan = Plan.Named("triage"); plan.AddStep("read", Agents.Reader, new(id));</c></summary>
 public static class Plan
 {
     /// <summary>A plan without steps yet.</summary>
@@ -61,7 +62,7 @@ public sealed partial class PlanBuilder
         return this;
     }
 
-    /// <summary>Adds a step.</summary>
+    /// <summary>Adds a step by the name of its agent type. New code uses <c>AddStep</c> with a contract.</summary>
     /// <param name="id">Unique in the plan: 1 to 64 of <c>a-z 0-9 - _</c>.</param>
     /// <param name="agent">The agent type that executes the step.</param>
     /// <param name="input">The agent's input or a part of it; serialized by the agents' JSON rules (camelCase).</param>
@@ -80,6 +81,7 @@ public sealed partial class PlanBuilder
     /// <param name="electorate">Sends the step to each of these agent types, which must include <paramref name="agent"/>. Requires <paramref name="agreement"/>.</param>
     /// <param name="agreement">How the agents' outputs are compared, and the ballot policy that decides if they differ.</param>
     /// <param name="decision">A ballot that must approve the step with exactly its input.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public PlanBuilder Step(
         string id,
         string agent,
@@ -132,7 +134,7 @@ public sealed partial class PlanBuilder
         return this;
     }
 
-    /// <summary>Sets the compensation of the last added step, which runs if a later step fails. It offers more settings than <c>compensateWith</c>.</summary>
+    /// <summary>Sets the compensation of the last added step, which runs if a later step fails. It offers more settings than <see cref="PlanStepOptions.Compensate"/>.</summary>
     /// <param name="agent">The agent type that compensates the step; often the same type.</param>
     /// <param name="input">The compensation's input; by default the step's input. The agent also receives the step's output.</param>
     /// <param name="timeout">Time one attempt may take.</param>
@@ -191,7 +193,7 @@ public sealed partial class PlanBuilder
     {
         if (steps.Count == 0)
         {
-            throw new InvalidOperationException($"{method} applies to the preceding step: call Step first.");
+            throw new InvalidOperationException($"{method} applies to the preceding step: call AddStep first.");
         }
 
         steps[^1] = change(steps[^1]);

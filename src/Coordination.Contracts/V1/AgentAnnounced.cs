@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Text.Json;
 
 namespace Coordination.Contracts.V1;
 
 /// <summary>Announces that an agent type is available. A worker sends it at startup and with each heartbeat.</summary>
 [Contract("agent.announced", 1, 5)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AgentAnnounced
 {
     public required string AgentType { get; init; }
@@ -62,6 +64,7 @@ public sealed record AgentAnnounced
 }
 
 /// <summary>The JSON Schemas of one contract of an agent.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ContractSchemas
 {
     /// <summary>The schema of a step's input, up to 32 KB. Absent: unknown.</summary>
@@ -72,6 +75,7 @@ public sealed record ContractSchemas
 }
 
 /// <summary>Declares that a contract of an agent type is deprecated.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ContractDeprecation
 {
     /// <summary>The deprecated contract, for example <c>refund.v1</c>.</summary>
@@ -88,6 +92,7 @@ public sealed record ContractDeprecation
 }
 
 /// <summary>An MCP server whose tools an agent has pinned.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AnnouncedMcpServer
 {
     /// <summary>The server's name: 1 to 32 characters from a-z, 0-9 and '-'.</summary>

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Text.Json;
 
 namespace Coordination.Contracts.V1;
 
 /// <summary>Opens a ballot under a policy of the host. Opening the same <see cref="BallotId"/> again with the same content changes nothing.</summary>
 [Contract("ballot.open", 1, 0)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OpenBallot : IBallotMessage
 {
     public required Guid BallotId { get; init; }
@@ -103,6 +105,7 @@ public sealed record BallotRefused : IBallotMessage
 /// Requests a vote from one voter. It reveals nothing about the other voters, because votes are sealed until the ballot closes.
 /// </summary>
 [Contract("ballot.request-vote", 1, 0)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RequestVote : IBallotMessage
 {
     public required Guid BallotId { get; init; }
@@ -141,6 +144,7 @@ public sealed record BallotArgument
 /// broker user, if configured, and by the signature, if the tier requires one.
 /// </summary>
 [Contract("ballot.cast-vote", 1, 0)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CastVote : IBallotMessage
 {
     public required Guid BallotId { get; init; }
@@ -195,6 +199,7 @@ public sealed record VoteVeto
 
 /// <summary>Reports that a vote was recorded but does not count. It does not reveal the vote's content.</summary>
 [Contract("ballot.vote-refused", 1, 0)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record VoteRefused : IBallotMessage
 {
     public required Guid BallotId { get; init; }
@@ -249,6 +254,7 @@ public sealed record BallotDecided : IBallotMessage
 
 /// <summary>Submits one person's answer to a ballot that the voters could not decide.</summary>
 [Contract("ballot.answer", 1, 0)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AnswerBallot : IBallotMessage
 {
     public required Guid BallotId { get; init; }
@@ -263,6 +269,7 @@ public sealed record AnswerBallot : IBallotMessage
 
 /// <summary>Ends a ballot without a decision.</summary>
 [Contract("ballot.cancel", 1, 0)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CancelBallot : IBallotMessage
 {
     public required Guid BallotId { get; init; }
@@ -272,6 +279,7 @@ public sealed record CancelBallot : IBallotMessage
 
 /// <summary>Reports afterwards which option was correct. It counts once per ballot, and affects only later ballots.</summary>
 [Contract("ballot.report-outcome", 1, 0)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReportOutcome : IBallotMessage
 {
     public required Guid BallotId { get; init; }
@@ -283,6 +291,7 @@ public sealed record ReportOutcome : IBallotMessage
 
 /// <summary>Signals that a timer of a ballot has fired. The host sends it to itself, and no other service needs it.</summary>
 [Contract("ballot.timer-due", 1, 0)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BallotTimerDue : IBallotMessage
 {
     public required Guid BallotId { get; init; }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Coordination.Contracts;
@@ -8,6 +9,7 @@ namespace Coordination.Persistence;
 /// <summary>
 /// Identifies the question of a vote. The hash is the same for all voters of a round, and differs for every other question.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class QuestionHash
 {
     /// <summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Coordination.Contracts.V1;
 
 /// <summary>
@@ -22,6 +24,7 @@ public sealed record RunBudget
 }
 
 /// <summary>The step whose code submitted a run. The run inherits the budgets of that step's run, even if it is detached.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RunOrigin
 {
     public required Guid RunId { get; init; }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 
 namespace Coordination.Contracts.V1;
@@ -5,6 +6,7 @@ namespace Coordination.Contracts.V1;
 /// <summary>Submits a run. Submitting the same <see cref="RunId"/> and plan again joins the existing run.</summary>
 /// <remarks>A submission with locks, shared records or a start time is sent as <c>run.submit.v2</c>, so that a host that would ignore them cannot read it.</remarks>
 [Contract("run.submit", 1, 7)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SubmitRun : IRunMessage
 {
     public required Guid RunId { get; init; }
@@ -48,6 +50,7 @@ public sealed record SubmitRun : IRunMessage
 }
 
 /// <summary>Identifies the step that started a child run.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RunParent
 {
     public required Guid RunId { get; init; }
@@ -109,6 +112,7 @@ public sealed record Problem
 /// set.
 /// </summary>
 [Contract("run.cancel", 1, 0)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CancelRun : IRunMessage
 {
     public required Guid RunId { get; init; }
@@ -126,6 +130,7 @@ public sealed record CancelRun : IRunMessage
 /// final status.
 /// </summary>
 [Contract("run.undo", 1, 0)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UndoRun : IRunMessage
 {
     public required Guid RunId { get; init; }

@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace Coordination.Contracts.V1;
 
 /// <summary>Reports the outcome of a ballot that a step awaits.</summary>
 [Contract("run.ballot-decided", 1, 0)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RunBallotDecided : IRunMessage
 {
     public required Guid RunId { get; init; }
@@ -26,6 +29,7 @@ public sealed record RunBallotDecided : IRunMessage
 
 /// <summary>Signals that a timer of a run has fired. The host sends it to itself, and no other service needs it.</summary>
 [Contract("run.timer-due", 1, 0)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RunTimerDue : IRunMessage
 {
     public required Guid RunId { get; init; }

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Text.Json;
 
 namespace Coordination.Contracts.V1;
 
 /// <summary>Commands an agent type to execute one attempt of a step.</summary>
 [Contract("step.execute", 1, 5)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ExecuteStep : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -52,6 +54,7 @@ public sealed record ExecuteStep : IStepMessage
 }
 
 /// <summary>A shared record as it was when its lock was granted.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecordValue
 {
     /// <summary>Increases by one with every write. It is 0 if the record has never been written.</summary>
@@ -62,6 +65,7 @@ public sealed record RecordValue
 }
 
 /// <summary>Identifies the ballot decision that authorizes a step.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StepDecision
 {
     public required Guid BallotId { get; init; }
@@ -72,6 +76,7 @@ public sealed record StepDecision
 
 /// <summary>Reports progress. It never ends an attempt.</summary>
 [Contract("step.progress", 1, 2)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StepProgress : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -100,6 +105,7 @@ public sealed record StepProgress : IStepMessage
 /// <summary>Reports that an attempt succeeded.</summary>
 /// <remarks>A reply with events is sent as <c>step.completed.v2</c>, so that a host that would lose them cannot read it.</remarks>
 [Contract("step.completed", 1, 4)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StepCompleted : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -133,6 +139,7 @@ public sealed record StepCompleted : IStepMessage
 }
 
 /// <summary>A domain event of a step.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StepEvent
 {
     /// <summary>The message type as MassTransit names it, without <c>urn:message:</c>, for example <c>Claims.Contracts:ClaimFinished</c>.</summary>
@@ -144,6 +151,7 @@ public sealed record StepEvent
 
 /// <summary>Reports that an attempt or a compensation failed.</summary>
 [Contract("step.failed", 1, 2)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StepFailed : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -182,6 +190,7 @@ public sealed record StepFailed : IStepMessage
 
 /// <summary>Reports that the agent needs an answer to continue. The step waits durably, at most until the deadline.</summary>
 [Contract("step.input-required", 1, 3)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InputRequired : IStepMessage
 {
     /// <summary>
@@ -259,6 +268,7 @@ public sealed record InputRequired : IStepMessage
 
 /// <summary>Answers a question. The step resumes with a new attempt, which receives the answer.</summary>
 [Contract("step.input-answered", 1, 0)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InputAnswered : IRunMessage
 {
     public required Guid RunId { get; init; }
@@ -270,6 +280,7 @@ public sealed record InputAnswered : IRunMessage
 
 /// <summary>Commands the workers of an agent type to cancel an attempt.</summary>
 [Contract("step.cancel", 1, 0)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CancelStep : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -282,6 +293,7 @@ public sealed record CancelStep : IStepMessage
 
 /// <summary>Commands an agent type to compensate a completed step.</summary>
 [Contract("step.compensate", 1, 3)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CompensateStep : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -318,6 +330,7 @@ public sealed record CompensateStep : IStepMessage
 
 /// <summary>Reports that a compensation succeeded.</summary>
 [Contract("step.compensated", 1, 2)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StepCompensated : IStepMessage
 {
     public required Guid RunId { get; init; }

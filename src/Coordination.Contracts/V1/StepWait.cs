@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Coordination.Contracts.V1;
 
 /// <summary>Describes why an attempt is suspended.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StepWait
 {
     /// <summary>The largest duration in a report, 400 days in milliseconds.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 
 namespace Coordination.Contracts.V1;
@@ -9,6 +10,7 @@ namespace Coordination.Contracts.V1;
 /// </summary>
 /// <remarks>It is a contract of its own, so that a host that would execute the earlier steps again cannot read it.</remarks>
 [Contract("run.submit.again", 1, 0)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SubmitRerun : IRunMessage
 {
     /// <summary>The id of the new run.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
@@ -10,6 +11,7 @@ namespace Coordination.Contracts.V1;
 /// as <c>-</c>. The signature is Base64, either of the two concatenated numbers (IEEE P1363) or of DER, which OpenSSL and most languages
 /// produce.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class VoteSignature
 {
     /// <summary>Returns the bytes that are signed.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Coordination.Monitor;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -8,6 +9,7 @@ public static class MonitorRegistration
 {
     /// <summary>Adds what <c>app.MapCoordinationMonitor()</c> serves. Its tables and views are migrated with the others.</summary>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddCoordinationMonitor(this IServiceCollection services, Action<MonitorOptions>? configure = null)
     {
         if (services.Any(service => service.ServiceType == typeof(Admission)))
@@ -38,5 +40,6 @@ public static class MonitorRegistration
     /// <summary>
     /// Adds all tables to the program's schema, which <c>AddRuns</c> does too, and has a migration renew the rights of teams.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddMonitorSchema(this IServiceCollection services) => services.AddOperationsSchema();
 }

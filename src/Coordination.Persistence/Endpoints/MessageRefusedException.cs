@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Coordination.Persistence;
 
 /// <summary>
@@ -6,6 +8,7 @@ namespace Coordination.Persistence;
 /// </summary>
 /// <param name="reason">One of the contracts' reason codes.</param>
 /// <param name="detail">A readable description of the problem.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MessageRefusedException(string reason, string detail) : Exception($"{reason}: {detail}")
 {
     public string Reason { get; } = reason;

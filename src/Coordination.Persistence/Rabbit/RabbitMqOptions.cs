@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Coordination.Persistence;
 
 /// <summary>The address of the broker and the settings of the connection.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RabbitMqOptions
 {
     /// <summary><c>amqp://user:password@host:5672/vhost</c>; several comma-separated hosts name a cluster.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using MassTransit;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -29,6 +30,7 @@ public sealed class CoordinationBuilder
     /// Leaves <c>IBus</c>, the scoped endpoints, <c>NpgsqlDataSource</c>, MassTransit's host options and the health checks to the application. Coordination then has
     /// a bus and a data source of its own. This is automatic if the application has called <c>AddMassTransit</c> before.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public CoordinationBuilder Isolate()
     {
         Services.Isolate();

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Coordination.Persistence;
@@ -14,6 +15,7 @@ public static class CoordinationServiceCollectionExtensions
     /// components that this process hosts. Add agents with <c>AddAgent</c>, before or after this call.
     /// </summary>
     /// <exception cref="InvalidOperationException">The transport or store is missing, they are incompatible, or the program is built without reflection.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddCoordination(this IServiceCollection services, Action<CoordinationBuilder> configure)
     {
         Failpoint.RefuseInProduction();
@@ -57,6 +59,7 @@ public static class CoordinationServiceCollectionExtensions
     }
 
     /// <summary>Adds the health checks of an isolated Coordination, which otherwise has none. Their names begin with <c>coordination-</c>, and their tag is <c>ready</c>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IHealthChecksBuilder AddCoordinationChecks(this IHealthChecksBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -65,6 +68,7 @@ public static class CoordinationServiceCollectionExtensions
     }
 
     /// <summary>Uses the in-process transport. Together with SQLite, it needs no external services.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static CoordinationBuilder UseInMemory(this CoordinationBuilder builder)
     {
         builder.Transport = new Transport.InMemory();
@@ -75,6 +79,7 @@ public static class CoordinationServiceCollectionExtensions
     /// <param name="builder">The builder.</param>
     /// <param name="uri"><c>amqp://user:password@host:5672/vhost</c></param>
     /// <param name="configure">Further settings.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static CoordinationBuilder UseRabbitMq(this CoordinationBuilder builder, string uri, Action<RabbitMqOptions>? configure = null)
     {
         var options = new RabbitMqOptions { Uri = uri };
@@ -84,6 +89,7 @@ public static class CoordinationServiceCollectionExtensions
     }
 
     /// <summary>Stores all durable state in PostgreSQL.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static CoordinationBuilder UsePostgres(
         this CoordinationBuilder builder,
         string connectionString,
@@ -100,6 +106,7 @@ public static class CoordinationServiceCollectionExtensions
     }
 
     /// <summary>Stores all durable state in a SQLite file, for a single process without external services.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static CoordinationBuilder UseSqlite(this CoordinationBuilder builder, string path, Action<SqliteStoreOptions>? configure = null)
     {
         builder.Services.AddSqliteStore(options =>

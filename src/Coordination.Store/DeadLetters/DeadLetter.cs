@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
@@ -5,6 +6,7 @@ using Coordination.Contracts.V1;
 namespace Coordination.Persistence;
 
 /// <summary>A received message to be stored as a dead letter.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ParkedMessage
 {
     /// <summary>The receiving endpoint, for example <c>agent-refund</c>. A retry is sent there again.</summary>
@@ -32,6 +34,7 @@ public sealed record ParkedMessage
 /// <param name="Error">The exception type, or null if the failure was not in a handler's code.</param>
 /// <param name="Text">A readable description of at most 500 characters, without control characters.</param>
 /// <param name="Ago">The time since the failure, from which a timestamp on the database's clock is computed.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FreshFailure(int Number, string Code, string? Error, string? Text, TimeSpan Ago);
 
 /// <summary>A stored failed attempt. It is for operators only and is never sent with a message.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Coordination.Contracts;
 
 namespace Coordination.Persistence;
 
 /// <summary>Creates outgoing messages from contracts, with the body as plain JSON and the envelope as headers.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ContractOutgoing
 {
     /// <summary>A command or reply for one endpoint, for example <c>agent-refund</c>. The broker must be able to route it.</summary>

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using Coordination.Contracts;
 
 namespace Coordination.Persistence;
 
 /// <summary>Creates the envelopes of this process's messages: it sets sender and cause, decrements the hop count and propagates the trace.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EnvelopeFactory(Sender self, TimeProvider clock)
 {
     /// <summary>The sender identity of this process.</summary>

@@ -3,6 +3,7 @@ using System.ComponentModel;
 namespace Coordination.Persistence;
 
 /// <summary>A message as it is stored and sent. The body is opaque bytes and is never parsed again.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OutgoingMessage
 {
     /// <summary>

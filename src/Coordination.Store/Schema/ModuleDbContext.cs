@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
@@ -9,7 +8,6 @@ namespace Coordination.Persistence;
 /// Base of every module's model: the schema <c>coordination</c> on PostgreSQL and none on SQLite, snake_case names, and one storage
 /// form per type and database, the same that <see cref="Statement"/> uses. A module derives one model from it and one concrete context per database.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class ModuleDbContext(DbContextOptions options) : DbContext(options)
 {
     public const string SchemaName = "coordination";

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Data.Common;
 
 namespace Coordination.Persistence;
@@ -69,6 +70,7 @@ public interface IUnitOfWork : IAsyncDisposable
 }
 
 /// <summary>Identifies one handling of one message: the message and the consumer that handles it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct InboxKey(Guid ConsumerId, Guid MessageId)
 {
     /// <summary>The receiving endpoint, for example <c>agent-refund</c>. Embedded mode uses it to find the outbox row to delete.</summary>

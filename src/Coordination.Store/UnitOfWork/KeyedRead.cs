@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Data.Common;
 
 namespace Coordination.Persistence;
@@ -8,6 +9,7 @@ namespace Coordination.Persistence;
 /// <param name="Many">A query of the rows whose key is in <c>@ids</c> (<see cref="SqlDialect.AnyOf"/>); its first column is the key.</param>
 /// <param name="Locked">A query that returns the same columns for the row with key <c>@id</c>, and locks it until the transaction ends.</param>
 /// <param name="Read">Maps a row to an object.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KeyedRead<T>(string Many, string Locked, Func<DbDataReader, T> Read)
     where T : class
 {

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Coordination.Persistence;
 
 /// <summary>
@@ -73,6 +75,7 @@ public enum ColumnKind
 }
 
 /// <summary>A guarded statement touched no row: the state it relied on has changed. Nothing was committed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GuardFailedException(string guard, Exception? inner = null)
     : Exception($"The transaction was rolled back: {guard}", inner)
 {

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
@@ -50,6 +51,7 @@ public abstract partial class AgentContext
     /// <param name="cancellationToken">Stops waiting; the child run goes on.</param>
     /// <exception cref="RunFailure">The child run did not complete.</exception>
     /// <exception cref="PermanentFailure">Its output does not fit <typeparamref name="T"/>.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<T> CallAsync<T>(string name, string agentType, object? input, CancellationToken cancellationToken = default) =>
         OutputAsync<T>(
             name,

@@ -22,6 +22,7 @@ public abstract partial class AgentContext
     /// <param name="openFor">How long the question stays open; null: until the run's deadline.</param>
     /// <exception cref="InputRequiredException">There is no answer yet. Catching it changes nothing: the attempt is suspended.</exception>
     /// <exception cref="PermanentFailure">The question is too long.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public T AskPerson<T>(string questionId, string question, TimeSpan? openFor = null)
     {
         CheckQuestion(questionId, question);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Coordination.Contracts;
 using Coordination.Persistence;
@@ -57,6 +58,7 @@ public static class WorkerServiceCollectionExtensions
     /// <param name="agentType">1 to 64 of <c>a-z 0-9 -</c>; names the queue <c>agent-&lt;type&gt;</c>.</param>
     /// <param name="configure">Changes the defaults. A second class may serve the same agent type under another <see cref="AgentOptions.Contract"/>.</param>
     /// <exception cref="ArgumentException">The name, the class or an option is not valid, or the type was added before with this contract.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddAgent<TAgent>(
         this IServiceCollection services,
         string agentType,
@@ -140,9 +142,11 @@ public static class WorkerServiceCollectionExtensions
         services.Configure(configure);
 
     /// <summary>Adds <see cref="RunClient"/>, <see cref="EffectClient"/> and <see cref="BallotClient"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddRunClient(this IServiceCollection services) => services.AddClients();
 
     /// <summary>Adds the workers' tables to the program's schema, which <c>AddAgent</c> and <c>AddRuns</c> do too.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddWorkersSchema(this IServiceCollection services) =>
         services.AddSchemaModule<PostgresWorkersDbContext, SqliteWorkersDbContext>(WorkersDbContext.Module);
 

@@ -39,6 +39,6 @@ public sealed class PlanBuilderTests
         (undoing.AgentType, undoing.Input!.Value.GetRawText(), undoing.TimeoutMs).ShouldBe(("clerk", """{"why":"gone"}""", 60_000));
         undoing.Retry.ShouldBe(tries);
         plan.Steps[1].Compensation.ShouldBeNull();
-        Should.Throw<InvalidOperationException>(() => Plan.Named("order").UndoneBy("clerk")).Message.ShouldContain("call Step first");
+        Should.Throw<InvalidOperationException>(() => Plan.Named("order").UndoneBy("clerk")).Message.ShouldContain("call AddStep first");
     }
 }
