@@ -24,6 +24,8 @@ COPY src/Coordination.Sagas/*.csproj src/Coordination.Sagas/packages.lock.json s
 COPY src/Coordination.Analyzers/*.csproj src/Coordination.Analyzers/packages.lock.json src/Coordination.Analyzers/
 COPY src/Coordination.Workers/buildTransitive/ src/Coordination.Workers/buildTransitive/
 COPY src/Coordination.Workers/*.csproj src/Coordination.Workers/packages.lock.json src/Coordination.Workers/
+COPY src/Coordination.Hosting/buildTransitive/ src/Coordination.Hosting/buildTransitive/
+COPY src/Coordination.Hosting/*.csproj src/Coordination.Hosting/packages.lock.json src/Coordination.Hosting/
 COPY src/Coordination.Mcp/*.csproj src/Coordination.Mcp/packages.lock.json src/Coordination.Mcp/
 COPY src/Coordination.Operations/*.csproj src/Coordination.Operations/packages.lock.json src/Coordination.Operations/
 COPY src/Coordination.AspNetCore/*.csproj src/Coordination.AspNetCore/packages.lock.json src/Coordination.AspNetCore/

@@ -14,6 +14,7 @@ internal static class AffectedTests
         ["AspNetCore"] = ["Monitor"],
         ["Claims"] = ["Claims", "Host"],
         ["Client"] = ["Workers", "Sagas"],
+        ["Hosting"] = ["Monitor"],
         ["Operations"] = ["Monitor"],
         ["Persistence"] = ["Persistence", "Simulation"],
         ["Research"] = ["Monitor.Browser"],

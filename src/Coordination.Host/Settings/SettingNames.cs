@@ -28,7 +28,12 @@ internal static class SettingNames
 
     /// <summary>The connection strings that stand in for settings that are not set. Aspire passes servers this way.</summary>
     public static IReadOnlyList<(string Setting, string ConnectionString)> ConnectionStrings { get; } =
-    [(Broker, "ConnectionStrings:CoordinationBroker"), (Database, "ConnectionStrings:CoordinationDatabase")];
+    [
+        (Broker, "ConnectionStrings:CoordinationBroker"),
+        (Broker, "ConnectionStrings:coordination-broker"),
+        (Database, "ConnectionStrings:CoordinationDatabase"),
+        (Database, "ConnectionStrings:coordination-database"),
+    ];
 
     public static IReadOnlyList<string> All { get; } =
     [

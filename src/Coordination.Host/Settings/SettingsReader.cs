@@ -108,39 +108,16 @@ internal static class SettingsReader
     {
         foreach (var child in configuration.GetSection(SettingNames.Section).GetChildren())
         {
-            if (!SettingNames.All.Contains(child.Path, StringComparer.OrdinalIgnoreCase))
+            if (
+                !SettingNames.All.Contains(child.Path, StringComparer.OrdinalIgnoreCase)
+                && !SettingSection.OnlyOfApplications.Contains(child.Key, StringComparer.OrdinalIgnoreCase)
+            )
                 problems.Add($"{child.Path} is not a known setting. Valid settings: {string.Join(", ", SettingNames.All)}.");
         }
     }
 
-    // Whether the values are in range is checked where they are used; here: do they exist, and can they be read?
     private static void Section<TOptions>(IConfiguration configuration, string name, List<string> problems)
-        where TOptions : new()
-    {
-        var known = typeof(TOptions).GetProperties().ToDictionary(property => property.Name, StringComparer.OrdinalIgnoreCase);
-        var readable = true;
-        foreach (var child in configuration.GetSection(name).GetChildren())
-        {
-            if (!known.TryGetValue(child.Key, out var property))
-                problems.Add($"{child.Path} is not a known setting. Valid settings: {string.Join(", ", known.Keys)}.");
-            else if (SettingKind.Fault(property.PropertyType, child.Value) is { } fault)
-            {
-                readable = false;
-                problems.Add($"{child.Path} is \"{child.Value}\": it {fault}.");
-            }
-        }
-        if (!readable)
-            return;
-        try
-        {
-            configuration.GetSection(name).Bind(new TOptions());
-        }
-        catch (InvalidOperationException exception)
-        {
-            // The binder names the setting and the type it wanted.
-            problems.Add(exception.Message);
-        }
-    }
+        where TOptions : class, new() => SettingSection.Bind(configuration.GetSection(name), new TOptions(), problems);
 
     private static MonitorSettings Monitor(IConfiguration configuration, List<string> problems)
     {

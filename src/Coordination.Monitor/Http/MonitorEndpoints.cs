@@ -15,6 +15,7 @@ public static class MonitorEndpoints
                 "The monitor's services are missing: call services.AddCoordinationMonitor() before the application is built."
             );
         app.ServiceProvider.GetRequiredService<Admission>().ThrowIfOpen();
+        app.ServiceProvider.GetService<DefaultMapping>()?.IsMapped = true;
 
         var all = app.MapGroup(prefix.TrimEnd('/'));
         if (options.Policy is { } policy)

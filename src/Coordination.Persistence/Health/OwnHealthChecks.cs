@@ -22,8 +22,10 @@ internal static class OwnHealthChecks
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IPostConfigureOptions<HealthCheckServiceOptions>, Adjustment>());
     }
 
-    /// <summary>Marks a container whose application has asked for the checks.</summary>
-    internal sealed class Wanted;
+    /// <summary>Decides whether the application has the checks, with or without isolation. The last call counts.</summary>
+    public static void ShowOwnHealthChecks(this IServiceCollection services, bool areShown) => services.AddSingleton(new Choice(areShown));
+
+    private sealed record Choice(bool AreShown);
 
     private sealed record Entry(string Name, HealthCheckRegistration Check);
 
@@ -32,9 +34,10 @@ internal static class OwnHealthChecks
         public void PostConfigure(string? name, HealthCheckServiceOptions options)
         {
             var isIsolated = Isolation.IsIn(services);
+            var areShown = services.GetService<Choice>()?.AreShown ?? !isIsolated;
             foreach (var (plain, check) in services.GetServices<Entry>())
             {
-                if (isIsolated && services.GetService<Wanted>() is null)
+                if (!areShown)
                 {
                     options.Registrations.Remove(check);
                 }

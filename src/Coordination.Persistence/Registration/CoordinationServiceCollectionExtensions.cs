@@ -63,7 +63,7 @@ public static class CoordinationServiceCollectionExtensions
     public static IHealthChecksBuilder AddCoordinationChecks(this IHealthChecksBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Services.TryAddSingleton(new OwnHealthChecks.Wanted());
+        builder.Services.ShowOwnHealthChecks(areShown: true);
         return builder;
     }
 

@@ -17,6 +17,11 @@ public static class ConsensusRegistration
     {
         var settings = new ConsensusOptions();
         configure?.Invoke(settings);
+        return builder.HostBallots(settings);
+    }
+
+    internal static CoordinationBuilder HostBallots(this CoordinationBuilder builder, ConsensusOptions settings)
+    {
         builder.Services.AddSingleton(settings);
         builder.Services.AddSingleton<IValidateOptions<ConsensusOptions>>(new ConsensusOptionsCheck(settings));
         builder.Services.AddOptions<ConsensusOptions>().ValidateOnStart();

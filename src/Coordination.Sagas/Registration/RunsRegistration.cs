@@ -22,6 +22,11 @@ public static class RunsRegistration
     {
         var settings = new RunsOptions();
         configure?.Invoke(settings);
+        return builder.HostRuns(settings);
+    }
+
+    internal static CoordinationBuilder HostRuns(this CoordinationBuilder builder, RunsOptions settings)
+    {
         builder.Services.AddSingleton(settings);
         builder.Services.AddSingleton<IValidateOptions<RunsOptions>>(new RunsOptionsCheck(settings));
         builder.Services.AddOptions<RunsOptions>().ValidateOnStart();

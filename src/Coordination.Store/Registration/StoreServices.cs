@@ -12,7 +12,9 @@ internal static class StoreServices
         if (services.Any(service => service.ServiceType == typeof(StoreDatabase)))
         {
             throw new InvalidOperationException(
-                "A store is already registered. Call either AddPostgresStore or AddSqliteStore, and only once."
+                StoreOfBuilder.IsIn(services)
+                    ? StoreOfBuilder.Conflict
+                    : "A store is already registered. Call either AddPostgresStore or AddSqliteStore, and only once."
             );
         }
 

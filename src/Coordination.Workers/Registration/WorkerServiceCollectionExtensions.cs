@@ -30,12 +30,7 @@ public static class WorkerServiceCollectionExtensions
         where TAgent : class
     {
         ArgumentNullException.ThrowIfNull(contract);
-        var options = new AgentOptions
-        {
-            IsTyped = true,
-            Contract = contract.Name,
-            StrictReplay = true,
-        };
+        var options = new AgentOptions { IsTyped = true, Contract = contract.Name };
         configure?.Invoke(options);
         if (options.Contract != contract.Name)
         {
@@ -153,32 +148,44 @@ public static class WorkerServiceCollectionExtensions
     private static IServiceCollection Add<T>(this IServiceCollection services, AgentRegistration agent)
         where T : class
     {
+        var setup = WorkerSetup.Of(services);
+        if (!setup.Admit(agent))
+        {
+            return services;
+        }
+
         var other = services
             .Select(service => service.ImplementationInstance)
             .OfType<AgentRegistration>()
             .FirstOrDefault(known => known.Type == agent.Type);
         other?.Add(agent);
-        services.AddWorkers();
+        if (services.All(service => service.ServiceType != typeof(AttemptRunner)))
+        {
+            services.AddSharedServices();
+            setup.Register(services.AddWorkers);
+        }
+
+        setup.Register(() => services.AddAgentServices<T>(agent, isFirstVersion: other is null));
+        return services;
+    }
+
+    private static void AddAgentServices<T>(this IServiceCollection services, AgentRegistration agent, bool isFirstVersion)
+        where T : class
+    {
         services.TryAddScoped<T>();
         agent.UsesConstructor = () =>
             services.LastOrDefault(service => service.ServiceType == typeof(T) && !service.IsKeyedService)?.ImplementationType == typeof(T);
         services.AddSingleton(agent);
         services.AddSingleton(new LocalContract(agent.Type, agent.Contract, () => agent.Adapter.Schemas));
-        if (other is null)
+        if (isFirstVersion)
         {
             services.AddSingleton<IEndpointContribution>(provider => ActivatorUtilities.CreateInstance<AgentEndpoint>(provider, agent));
         }
-
-        return services;
     }
 
-    private static void AddWorkers(this IServiceCollection services)
+    /// <summary>Adds what the rest of the program may also use, and what therefore stays if its agents are omitted.</summary>
+    private static void AddSharedServices(this IServiceCollection services)
     {
-        if (services.Any(service => service.ServiceType == typeof(AttemptRunner)))
-        {
-            return;
-        }
-
         services.AddWorkersSchema();
         services.AddRunClient();
         services
@@ -189,6 +196,11 @@ public static class WorkerServiceCollectionExtensions
                     : throw new OptionsValidationException("", typeof(WorkerOptions), [problem])
             )
             .ValidateOnStart();
+        services.AddHealthChecks();
+    }
+
+    private static void AddWorkers(this IServiceCollection services)
+    {
         services.AddSingleton(provider => provider.GetRequiredService<IOptions<WorkerOptions>>().Value);
         services.AddSingleton<WorkerIdentity>();
         services.AddSingleton<WorkerMetrics>();

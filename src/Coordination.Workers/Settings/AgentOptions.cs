@@ -6,6 +6,7 @@ namespace Coordination.Workers;
 public sealed class AgentOptions
 {
     private int? concurrency;
+    private bool? strictReplay;
 
     /// <summary>
     /// The number of slots: how many attempts of this type this process executes concurrently, 1 to 1,000. The default is 64 for an agent that is registered by
@@ -46,9 +47,17 @@ public sealed class AgentOptions
 
     /// <summary>
     /// Holds a resumed step before it acts whenever its replay differs from its history. If it is off, a step is held only on evidence that the difference is harmful;
-    /// otherwise it goes on, logs a warning and marks its run. It is on for an agent that is registered by a contract.
+    /// otherwise it goes on, logs a warning and marks its run. It is on for an agent that is registered by a contract, and for every agent under
+    /// <c>builder.AddCoordination()</c>.
     /// </summary>
-    public bool StrictReplay { get; set; }
+    public bool StrictReplay
+    {
+        get => strictReplay ?? StrictReplayOfProcess ?? IsTyped;
+        set => strictReplay = value;
+    }
+
+    /// <summary>What <c>builder.AddCoordination()</c> has chosen for all agents; null in a program without that call.</summary>
+    internal bool? StrictReplayOfProcess { get; set; }
 
     /// <summary>
     /// Gives a resumed step its recorded model answers although its prompts or its model have changed, so that editing a prompt holds no step and voids no approval.

@@ -1,6 +1,6 @@
 using System.ComponentModel;
 
-namespace Coordination.Host.Settings;
+namespace Coordination.Store;
 
 /// <summary>What a setting's value must look like, in words.</summary>
 internal static class SettingKind

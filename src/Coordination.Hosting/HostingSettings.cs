@@ -1,0 +1,208 @@
+using Coordination.Persistence;
+using Microsoft.Extensions.Configuration;
+using Npgsql;
+
+namespace Coordination.Hosting;
+
+/// <summary>The options of a process, read from its configuration and checked. Every problem is reported at once, with its setting and its remedy.</summary>
+internal sealed class HostingSettings
+{
+    private const string Role = "Coordination:Role";
+    private const string ConsensusFile = "Coordination:ConsensusFile";
+
+    private readonly List<string> problems = [];
+    private readonly IConfiguration configuration;
+    private readonly IConfigurationSection section;
+    private readonly ServerSetting database;
+    private readonly ServerSetting broker;
+
+    private HostingSettings(IConfiguration configuration)
+    {
+        this.configuration = configuration;
+        section = configuration.GetSection("Coordination");
+        database = new ServerSetting(configuration, nameof(Options.Database), problems);
+        broker = new ServerSetting(configuration, nameof(Options.Broker), problems);
+    }
+
+    public CoordinationOptions Options { get; } = new();
+
+    public string? DatabasePasswordFile => Given(nameof(DatabasePasswordFile));
+
+    public string? BrokerPasswordFile => Given(nameof(BrokerPasswordFile));
+
+    public string? BrokerCertificateFile => Given(nameof(BrokerCertificateFile));
+
+    public IConfigurationSection Outbox => section.GetSection(nameof(Outbox));
+
+    public IConfigurationSection Guard => section.GetSection(nameof(Guard));
+
+    /// <summary>Whether the database's user is a team.</summary>
+    public bool IsTeam { get; private set; }
+
+    /// <exception cref="InvalidOperationException">The settings are incomplete or contradict each other.</exception>
+    public static HostingSettings Read(IConfiguration configuration, Action<CoordinationOptions>? configure)
+    {
+        var settings = new HostingSettings(configuration);
+        settings.Bind();
+        configure?.Invoke(settings.Options);
+        settings.Check();
+        return settings.problems.Count == 0 ? settings : throw new InvalidOperationException(string.Join('\n', settings.problems));
+    }
+
+    private string? Given(string key) => section[key] is { Length: > 0 } value ? value : null;
+
+    private void Bind()
+    {
+        foreach (var child in section.GetChildren().Where(child => !SettingKeys.IsKnown(child.Key)))
+        {
+            problems.Add($"{child.Path} is not a known setting. Valid settings: {string.Join(", ", SettingKeys.OfApplication)}.");
+        }
+
+        Options.Role = ReadRole();
+        (Options.Database, Options.Broker) = (database.Read(), broker.Read());
+        Options.File = section[nameof(Options.File)] ?? Options.File;
+        Options.Isolate = IsOn(nameof(Options.Isolate));
+        Options.StrictChecks = IsOn(nameof(Options.StrictChecks));
+        Options.StrictReplay = IsOn(nameof(Options.StrictReplay));
+        Options.HealthChecks = IsOn(nameof(Options.HealthChecks));
+        Options.Migrate = IsOn(nameof(Options.Migrate));
+        SettingSection.Bind(section.GetSection(nameof(Options.Runs)), Options.Runs, problems);
+        SettingSection.Bind(Outbox, new OutboxOptions(), problems);
+        SettingSection.Bind(Guard, new GuardOptions(), problems);
+    }
+
+    private CoordinationRole ReadRole()
+    {
+        if (configuration[Role] is not { } text)
+        {
+            problems.AddRange(SettingKeys.Resembling(configuration, name => name == "coordinationrole", Role));
+            return CoordinationRole.Everything;
+        }
+
+        // Enum.TryParse would also take numbers and lists.
+        if (Enum.GetNames<CoordinationRole>().Contains(text, StringComparer.OrdinalIgnoreCase))
+        {
+            return Enum.Parse<CoordinationRole>(text, ignoreCase: true);
+        }
+
+        problems.Add($"{Role} is \"{text}\": it must be Everything, Host, Worker or Client.");
+        return CoordinationRole.Everything;
+    }
+
+    private bool IsOn(string key)
+    {
+        var text = section[key] ?? bool.TrueString;
+        if (!bool.TryParse(text, out var isOn))
+        {
+            problems.Add($"{section.Path}:{key} is \"{text}\": it must be true or false.");
+        }
+
+        return isOn;
+    }
+
+    private void Check()
+    {
+        if (!Enum.IsDefined(Options.Role))
+        {
+            problems.Add($"CoordinationOptions.Role is {Options.Role}: it must be Everything, Host, Worker or Client.");
+        }
+
+        if (Options.HostsRuns && !string.IsNullOrEmpty(configuration[ConsensusFile]))
+        {
+            problems.Add(
+                $"Only `coordination host` reads {ConsensusFile}. If that is the host, set {Role}=Worker. "
+                    + "Otherwise remove the setting, and add the voters and policies to CoordinationOptions.Consensus."
+            );
+        }
+
+        if (Options is { Role: CoordinationRole.Everything, Database: null, Broker: null })
+        {
+            CheckEmbedded();
+        }
+        else
+        {
+            CheckServers();
+        }
+    }
+
+    /// <summary>A setting that seems meant for a server must not leave the program on a file.</summary>
+    private void CheckEmbedded()
+    {
+        problems.AddRange(
+            SettingKeys.Resembling(
+                configuration,
+                name =>
+                    name is "coordinationdatabase" or "coordinationbroker"
+                    || name.StartsWith("connectionstringscoordination", StringComparison.Ordinal),
+                $"{database.Name} or {broker.Name}",
+                except: [.. database.Names, .. broker.Names]
+            )
+        );
+        if (string.IsNullOrWhiteSpace(Options.File))
+        {
+            problems.Add("Coordination:File is empty. Name the SQLite file, or remove the setting to use coordination.db.");
+        }
+    }
+
+    private void CheckServers()
+    {
+        var user = database.Require(Options.Database, $"The role {Options.Role} needs a database{OnServers}.") ? DatabaseUser() : null;
+        IsTeam = user is not null && Team.IsLogin(user);
+        if (Options.Role == CoordinationRole.Client)
+        {
+            return;
+        }
+
+        var need = $"The role {Options.Role} needs a broker{OnServers}. Only {Role}=Client works without one.";
+        var brokerUser = broker.Require(Options.Broker, need) ? BrokerUser() : null;
+        if (Options.HostsRuns && (IsTeam ? user : brokerUser) is { } login && Team.IsLogin(login))
+        {
+            problems.Add(
+                $"The role {Options.Role} hosts runs, which the team login {login} may not do. "
+                    + $"Set {Role}=Worker (in the environment: Coordination__Role=Worker), or Client if the program only submits runs."
+            );
+        }
+    }
+
+    private string OnServers => Options.Role == CoordinationRole.Everything ? ", because the other server is configured" : "";
+
+    private string? DatabaseUser()
+    {
+        try
+        {
+            var connection = new NpgsqlConnectionStringBuilder(PostgresAddress.ToConnectionString(Options.Database!));
+            if (!string.IsNullOrWhiteSpace(connection.Host))
+            {
+                return connection.Username;
+            }
+        }
+        catch (ArgumentException error) when (PostgresAddress.IsUrl(Options.Database) || PostgresAddress.IsKeywordFormat(Options.Database))
+        {
+            problems.Add($"{database.SourceOf(Options.Database)} cannot be read. {error.Message}");
+            return null;
+        }
+        catch (ArgumentException)
+        {
+            // Npgsql's message can repeat a password that is in the wrong place.
+        }
+
+        problems.Add(
+            $"{database.SourceOf(Options.Database)} cannot be read. Expected \"Host=...;Database=...;Username=...;Password=...\" or "
+                + "postgres://user:password@host:5432/name. For a SQLite file, set Coordination:File instead."
+        );
+        return null;
+    }
+
+    private string? BrokerUser()
+    {
+        try
+        {
+            return BrokerAddress.Parse(Options.Broker).User;
+        }
+        catch (FormatException error)
+        {
+            problems.Add($"{broker.SourceOf(Options.Broker)} cannot be read. {error.Message}");
+            return null;
+        }
+    }
+}
