@@ -84,16 +84,10 @@ public sealed partial class The_first_pages : IAsyncDisposable
         await TypeAsync(here, page.Next("dotnet test"));
 
         await HostAsync("Greetings", page.Next("coordination host"));
-        var inMemory = program.Split('\n').Single(line => line.Contains("UseInMemory", StringComparison.Ordinal));
-        var onServers = ManualBlock
-            .Of("docs/start/first-agent.md")
-            .Single(block => block.Text.Contains(".UseRabbitMq(", StringComparison.Ordinal))
-            .Text;
         var loop = program[
             program.IndexOf("while (", StringComparison.Ordinal)..program.IndexOf("Refund refund", StringComparison.Ordinal)
         ];
-        program = program.Replace(loop, "", StringComparison.Ordinal);
-        Write("Greetings/Program.cs", program.Replace(inMemory, onServers, StringComparison.Ordinal));
+        Write("Greetings/Program.cs", program.Replace(loop, "", StringComparison.Ordinal));
         (await TypeAsync(here, page.Next("greetings.env"))).TrimEnd().ShouldEndWith(printed.TrimEnd());
         await TypeAsync(here, "cd ..");
         page.ShouldBeDone();

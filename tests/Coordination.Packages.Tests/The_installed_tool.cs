@@ -1,12 +1,11 @@
 using System.Text;
-using System.Text.RegularExpressions;
 using Coordination.Testing;
 
 namespace Coordination.Packages.Tests;
 
-/// <summary>The command line installed from its package, and the agent that the readme of Coordination.Workers shows, on real servers.</summary>
+/// <summary>The command line installed from its package, and the agent that the readme of the package Coordination shows, on real servers.</summary>
 [Trait("needs", "servers")]
-public sealed partial class The_installed_tool(Feed feed)
+public sealed class The_installed_tool(Feed feed)
 {
     private const string Plan = """
         { "name": "greeting", "steps": [{ "id": "greet", "agentType": "greeter", "input": { "name": "Ada" } }] }
@@ -28,12 +27,8 @@ public sealed partial class The_installed_tool(Feed feed)
         var coordination = Path.Combine(outside.Folder, "tools", "coordination");
         await outside.RunAsync(coordination, "migrate");
         using var host = outside.Start(coordination, "host", "--monitor", "--urls", url);
-        var program = await outside.BuildAsync(
-            "Greetings",
-            Agent(broker, database),
-            "dotnet add package Coordination.Workers\n" + Hosting()
-        );
-        using var agent = outside.Start(program);
+        var program = await outside.BuildAsync("Greetings", Agent(), "dotnet add package Coordination");
+        using var agent = outside.Start(program, "--Coordination:Role=Worker");
         await Eventually.Until(
             async () => (await outside.RunAsync(coordination, "agents", "list")).Contains("greeter", StringComparison.Ordinal),
             TimeSpan.FromSeconds(60),
@@ -48,19 +43,12 @@ public sealed partial class The_installed_tool(Feed feed)
         (await http.GetStringAsync(new Uri($"{url}/coordination/"), ct)).ShouldContain("<html");
     }
 
-    private string Agent(string broker, string database)
+    /// <summary>Returns the readme's program as a service, without its own submission.</summary>
+    private string Agent()
     {
-        using var package = new Package(Path.Combine(feed.Folder, $"Coordination.Workers.{feed.Version}.nupkg"));
-        var shown = Page.BlockAfter(Encoding.UTF8.GetString(package.Read("README.md")), "submit runs:");
-        return Address().Replace(shown, address => address.Value[1] == 'a' ? $"\"{broker}\"" : $"\"{database}\"");
+        using var package = feed.Open("Coordination");
+        var shown = Page.BlockAfter(Encoding.UTF8.GetString(package.Read("README.md")), "a whole program:");
+        var submission = shown[shown.IndexOf("var runs", StringComparison.Ordinal)..shown.IndexOf("record ", StringComparison.Ordinal)];
+        return shown.Replace(submission, "await host.WaitForShutdownAsync();\n", StringComparison.Ordinal);
     }
-
-    private static string Hosting() =>
-        Checkout
-            .Read("docs/start/first-agent.md")
-            .Split('\n')
-            .Single(line => line.Contains("package Microsoft.Extensions.Hosting", StringComparison.Ordinal));
-
-    [GeneratedRegex("\"(amqp://|Host=)[^\"]*\"", RegexOptions.ExplicitCapture, 1_000)]
-    private static partial Regex Address();
 }

@@ -17,6 +17,17 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
     }
 
     [Fact]
+    public async Task Include_one_of_at_most_25_lines_that_needs_one_package_and_no_using()
+    {
+        const string Page = "docs/guides/hosting.md";
+        var lines = ManualBlock.Of(Page).Single(block => block.IsProgram).Text.TrimEnd().Split('\n');
+
+        lines.Length.ShouldBeLessThanOrEqualTo(25);
+        lines.ShouldNotContain(line => line.StartsWith("using Coordination", StringComparison.Ordinal));
+        (await folder.RunAsync(Page)).ShouldContain("Welcome, Ada.");
+    }
+
+    [Fact]
     public async Task Begin_with_one_that_also_runs_as_a_file_based_app() =>
         (await folder.RunAsFileAsync("docs/start/first-agent.md")).ShouldContain("Refunded 700 cents.");
 
@@ -87,10 +98,7 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
         public Task<string> RunAsFileAsync(string page)
         {
             var program = ManualBlock.Of(page).Single(block => block.IsProgram).Text;
-            var file = outside.Write(
-                "app.cs",
-                $"#:package Coordination.Sagas@{version}\n#:package Coordination.Workers@{version}\n{program}"
-            );
+            var file = outside.Write("app.cs", $"#:package Coordination@{version}\n{program}");
             // The built program shares this folder's database, so this one takes another order.
             string[] complaint = ["A-9", "Refund 700 cents."];
             return outside.RunAsync(
