@@ -95,7 +95,7 @@ public sealed partial class The_pages_about_compose(Feed feed) : IAsyncDisposabl
         Write("Welcome/Program.cs", page.File("Program.cs"));
         Write("Welcome/Dockerfile", page.File("Dockerfile"));
         using (var outside = new Outside(feed))
-            Write("Welcome/Welcome.csproj", outside.Project(isWeb: true, "dotnet add package Coordination.Workers"));
+            Write("Welcome/Welcome.csproj", outside.Project(isWeb: true, "dotnet add package Coordination"));
         await TypeAsync($"cd ../Welcome\n{page.Next("docker build")}cd ../coordination");
 
         await TypeAsync(page.Next("teams add"));

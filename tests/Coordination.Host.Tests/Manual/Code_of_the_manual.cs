@@ -53,10 +53,9 @@ internal static class Code_of_the_manual
 
     internal static class Operating
     {
-        public static void Monitor(WebApplicationBuilder builder, WebApplication app)
+        public static void Monitor(WebApplicationBuilder builder)
         {
-            builder.Services.AddCoordinationMonitor(monitor => monitor.Policy = "staff"); // one of the application's own policies
-            app.MapCoordinationMonitor("/coordination");
+            builder.AddCoordinationMonitor(monitor => monitor.Policy = "staff"); // one of the application's own policies
         }
 
         public static async Task StopAsync(IHost host)

@@ -55,8 +55,9 @@ public sealed class The_typed_API
                 });
             }
         );
-        var (plan, job, agreement) = (Plan.Named("sort"), new Job("a"), new AgreementPlan { Policy = "answers", Compare = "exact" });
+        var (plan, job) = (Plan.Named("sort"), new Job("a"));
 
+        var agreement = new AgreementPlan { Policy = "answers", Compare = "exact" };
         var first = plan.AddStep("first", Reader, job, new() { Agents = 3, Agreement = agreement });
         var second = plan.AddStep("second", [Reader, Checker], () => new(first.Output.Text), new() { Agreement = agreement });
 

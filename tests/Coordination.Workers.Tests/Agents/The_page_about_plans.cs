@@ -6,7 +6,7 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Workers.Tests.Agents;
 
-/// <summary>docs/guides/plans.md shows a plan as JSON, every member a plan can have, and plans that can run.</summary>
+/// <summary>docs/guides/plans.md shows a plan as JSON, every member a plan can have, and a plan that can run.</summary>
 public sealed class The_page_about_plans
 {
     public sealed record Hold(string Order);
@@ -44,34 +44,17 @@ public sealed class The_page_about_plans
     }
 
     [Fact]
-    public void Shows_plans_that_can_run()
+    public void Shows_a_plan_that_can_run()
     {
         var plan = Plan.Named("refund").Within(TimeSpan.FromDays(2));
         plan.AddStep("hold", Agents.Ledger, new Hold("A-4711"), new() { Compensate = true });
         var pay = plan.AddStep("pay", Agents.Bank, new Payment(7999), new() { After = ["hold"], Pivot = true });
         plan.AddStep("mail", Agents.Writer, () => new Mail(pay.Output.Id), new() { Optional = true });
 
-        var sort = Plan.Named("sort")
-            .Step(
-                "read",
-                "classifier",
-                new { ticket = "T-17" },
-                agents: 3,
-                agreement: new AgreementPlan
-                {
-                    Policy = "answers",
-                    Compare = "fields",
-                    Fields = ["/category"],
-                }
-            )
-            .Step("file", "archive", inputFrom: new Dictionary<string, string> { ["category"] = "read#/category" });
+        var shown = plan.Build();
+        var agents = shown.Steps.Select(step => step.AgentType).ToList();
 
-        foreach (var shown in new[] { plan.Build(), sort.Build() })
-        {
-            var agents = shown.Steps.Select(step => step.AgentType).ToList();
-
-            PlanCheck.Check(shown, agents, new RunLimits()).Select(problem => problem.Message).ShouldBeEmpty();
-        }
+        PlanCheck.Check(shown, agents, new RunLimits()).Select(problem => problem.Message).ShouldBeEmpty();
     }
 
     private static string Page() =>
