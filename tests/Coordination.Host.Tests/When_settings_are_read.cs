@@ -101,6 +101,25 @@ public sealed class When_settings_are_read : IDisposable
     }
 
     [Fact]
+    public void The_environment_of_an_application_names_the_servers_too()
+    {
+        var terminal = new Terminal(TextReader.Null, TextWriter.Null, TextWriter.Null)
+        {
+            Folder = null,
+            Environment = new Dictionary<string, string?>(StringComparer.Ordinal)
+            {
+                ["ConnectionStrings__coordination-broker"] = "amqp://guest:word@aspire:5672",
+                ["ConnectionStrings__coordination-database"] = "Host=aspire",
+                ["Coordination__Role"] = "Worker",
+            },
+        };
+
+        var settings = SettingsReader.Read(SettingsReader.Configuration(terminal, []), Needs.Broker | Needs.Database);
+
+        (settings.Broker!.Host, settings.Database!.Host).ShouldBe(("aspire", "aspire"));
+    }
+
+    [Fact]
     public async Task Every_problem_is_named_at_once()
     {
         var typed = await Typed.RunAsync(

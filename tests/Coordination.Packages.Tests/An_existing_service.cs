@@ -23,8 +23,46 @@ public sealed class An_existing_service(An_existing_service.Built shop) : IClass
             output.ShouldContain("run: completed, traced: True");
             output.ShouldContain("Add EffectHttpHandler");
         }
+    }
 
-        static string[] Own(string output) => [.. output.Split('\n').Where(line => line.StartsWith("own ", StringComparison.Ordinal))];
+    [Theory]
+    [InlineData("before")]
+    [InlineData("after")]
+    public async Task With_one_call_runs_embedded_and_then_as_host_and_worker_by_configuration_alone(string guest)
+    {
+        // The broker is new, because the other tests leave messages for another database in theirs.
+        var broker = await (await TestServers.Rabbit(Cancel)).NewVirtualHostAsync(Cancel);
+        var database = await (await TestServers.Postgres(Cancel)).NewDatabaseAsync(ct: Cancel);
+        string[] program =
+        [
+            "--call=builder",
+            $"--guest={guest}",
+            $"--broker={broker}",
+            "--Logging:LogLevel:Coordination.Hosting=Information",
+        ];
+        string[] servers = [$"--ConnectionStrings:coordination-database={database}", $"--ConnectionStrings:coordination-broker={broker}"];
+
+        var embedded = await shop.RunAsync([.. program, $"--Coordination:File={guest}.db", "--describe=yes", $"--order={Guid.NewGuid()}"]);
+        using var worker = shop.Start([.. program, .. servers, "--Coordination:Role=Worker", "--serve=yes"]);
+        var host = await shop.RunAsync([.. program, .. servers, "--Coordination:Role=Host", "--describe=yes", $"--order={Guid.NewGuid()}"]);
+
+        embedded.ShouldContain("role Everything on the SQLite file");
+        embedded.ShouldContain("booked here");
+        host.ShouldContain("role Host on the PostgreSQL database");
+        host.ShouldNotContain("booked here");
+        await Eventually.Until(
+            () => worker.Output.Contains("booked here", StringComparison.Ordinal),
+            TimeSpan.FromSeconds(30),
+            "the worker's output",
+            Cancel
+        );
+        foreach (var output in (string[])[embedded, host])
+        {
+            output.ShouldContain("run: completed");
+            output.ShouldContain($"own data source: {new NpgsqlConnectionStringBuilder(shop.Ledger).Database}\n");
+            output.ShouldContain("own bus: masstransit-bus\n");
+            Own(output).ShouldContain(line => line.Contains("coordination-outbox", StringComparison.Ordinal));
+        }
     }
 
     /// <summary>The commits are those of the application's row, and of the run's transition with the event.</summary>
@@ -43,6 +81,8 @@ public sealed class An_existing_service(An_existing_service.Built shop) : IClass
     public Task That_is_killed_around_another_commit_writes_one_row_and_publishes_under_one_message_id(string failpoint) =>
         ShouldSurviveAsync(failpoint);
 
+    private static string[] Own(string output) => [.. output.Split('\n').Where(line => line.StartsWith("own ", StringComparison.Ordinal))];
+
     private async Task ShouldSurviveAsync(string failpoint)
     {
         var order = Guid.NewGuid();
@@ -60,8 +100,7 @@ public sealed class An_existing_service(An_existing_service.Built shop) : IClass
     public sealed class Built(Feed feed) : IAsyncLifetime
     {
         private const string Packages = """
-            dotnet add package Coordination.Sagas
-            dotnet add package Coordination.Workers
+            dotnet add package Coordination
             dotnet add package Microsoft.Extensions.Http.Resilience --version 10.11.0
             dotnet add package Npgsql.DependencyInjection --version 10.0.3
             dotnet add package OpenTelemetry.Extensions.Hosting --version 1.20.1
@@ -93,6 +132,8 @@ public sealed class An_existing_service(An_existing_service.Built shop) : IClass
         }
 
         public Task<string> RunAsync(params string[] arguments) => outside.RunAsync(Program, arguments);
+
+        internal OtherProgram Start(params string[] arguments) => outside.Start(Program, arguments);
 
         public async Task KillAsync(string failpoint, params string[] arguments)
         {

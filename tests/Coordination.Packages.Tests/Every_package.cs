@@ -7,6 +7,7 @@ public sealed class Every_package(Feed feed)
 {
     private static readonly string[] Libraries =
     [
+        "Coordination",
         "Coordination.AgentFramework",
         "Coordination.AspNetCore",
         "Coordination.Client",
@@ -52,15 +53,16 @@ public sealed class Every_package(Feed feed)
     {
         using var package = feed.Open(id);
         string[] frameworks = id == "Coordination.Contracts" ? ["net10.0", "netstandard2.0"] : ["net10.0"];
+        var assembly = id == "Coordination" ? "Coordination.Hosting" : id;
 
         package
             .Files.Where(file => file.StartsWith("lib/", StringComparison.Ordinal))
-            .ShouldBe(frameworks.SelectMany(one => new[] { $"lib/{one}/{id}.dll", $"lib/{one}/{id}.xml" }), ignoreOrder: true);
+            .ShouldBe(frameworks.SelectMany(one => new[] { $"lib/{one}/{assembly}.dll", $"lib/{one}/{assembly}.xml" }), ignoreOrder: true);
         foreach (var framework in frameworks)
         {
             // A release says nothing of the machine it was built on.
             var root = Feed.IsRelease ? "/_/" : Checkout.Root;
-            var sources = package.SourcesOf($"lib/{framework}/{id}.dll");
+            var sources = package.SourcesOf($"lib/{framework}/{assembly}.dll");
             sources.ShouldNotBeEmpty();
             sources.ShouldAllBe(source => source.StartsWith(root, StringComparison.Ordinal));
         }
@@ -82,6 +84,29 @@ public sealed class Every_package(Feed feed)
         using var package = feed.Open("Coordination.Contracts");
 
         Encoding.UTF8.GetString(package.Read("asyncapi.json")).ShouldBe(Checkout.Read("docs/reference/asyncapi.json"));
+    }
+
+    [Fact]
+    public void With_the_one_call_has_the_global_usings_and_needs_no_monitor()
+    {
+        using var package = feed.Open("Coordination");
+
+        package.Files.ShouldContain("buildTransitive/Coordination.props");
+        package
+            .Dependencies.Select(one => one.Id)
+            .Where(id => id.StartsWith("Coordination.", StringComparison.Ordinal))
+            .ShouldBe(["Coordination.Sagas", "Coordination.Workers"], ignoreOrder: true);
+    }
+
+    [Fact]
+    public void That_needs_no_Node_js_is_in_the_solution_filter_of_the_library()
+    {
+        var filter = Checkout.Read("src/library.slnf");
+
+        Libraries
+            .Select(id => id == "Coordination" ? "Coordination.Hosting" : id)
+            .Where(project => !filter.Contains($"{project}.csproj", StringComparison.Ordinal))
+            .ShouldBe(["Coordination.Monitor"]);
     }
 
     [Fact]

@@ -1,0 +1,106 @@
+using Coordination.Hosting;
+using Coordination.Sagas.Runs;
+using Coordination.Workers;
+using MassTransit;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Coordination.Monitor.Tests.OneCall;
+
+public sealed class An_application_without_settings
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Runs_everything_on_a_file_and_publishes_events_on_its_own_bus(bool busFirst)
+    {
+        await using var application = new Application();
+        var heard = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (busFirst)
+            AddBus();
+        application.WithGreeter();
+        if (!busFirst)
+            AddBus();
+        await application.StartAsync();
+
+        var run = await application.Runs.SubmitAsync(Application.Greeting, new("Ada"));
+
+        (await application.Runs.WaitAsync(run, Application.Patience)).Value.ShouldBe("Everything greets Ada");
+        (await heard.Task.WaitAsync(Application.Patience)).ShouldBe("Ada");
+        application.Log.ShouldBe([$"Coordination runs in the role Everything on the SQLite file {application.File}"]);
+        application.HealthChecks.ShouldBe(
+            ["masstransit-bus", "coordination-outbox", "coordination-receiving", "coordination-agents"],
+            ignoreOrder: true
+        );
+
+        void AddBus() =>
+            application.Builder.Services.AddMassTransit(bus =>
+            {
+                bus.DisableUsageTelemetry();
+                bus.AddHandler((Application.Greeted greeted) => Task.FromResult(heard.TrySetResult(greeted.Name)) as Task);
+                bus.UsingInMemory((context, memory) => memory.ConfigureEndpoints(context));
+            });
+    }
+
+    [Fact]
+    public async Task Has_every_safe_option_on()
+    {
+        await using var application = WithAgentsByName();
+
+        application
+            .Get<RunsOptions>()
+            .ShouldSatisfyAllConditions(runs => runs.Loops.ShouldBe(LoopPolicy.Hold), runs => runs.StrictSchemas.ShouldBeTrue());
+        application.App.Services.GetService<IBus>().ShouldBeNull();
+        application.App.Services.GetService<StrictChecks>().ShouldNotBeNull();
+        StrictAgents(application).ShouldBe(["before", "after", "greeter", "strict"]);
+    }
+
+    [Fact]
+    public async Task Turns_each_off_with_a_setting()
+    {
+        await using var application = WithAgentsByName(
+            "Coordination:Runs:Loops=Warn",
+            "Coordination:Runs:StrictSchemas=false",
+            "Coordination:Isolate=false",
+            "Coordination:StrictChecks=false",
+            "Coordination:StrictReplay=false",
+            "Coordination:HealthChecks=false"
+        );
+
+        application
+            .Get<RunsOptions>()
+            .ShouldSatisfyAllConditions(runs => runs.Loops.ShouldBe(LoopPolicy.Warn), runs => runs.StrictSchemas.ShouldBeFalse());
+        application.App.Services.GetService<IBus>().ShouldNotBeNull();
+        application.App.Services.GetService<StrictChecks>().ShouldBeNull();
+        StrictAgents(application).ShouldBe(["strict"]);
+        application.HealthChecks.ShouldBe(["masstransit-bus"]);
+    }
+
+    [Fact]
+    public async Task Lets_code_override_the_configuration()
+    {
+        await using var application = new Application("Coordination:Runs:MaxSteps=7", "Coordination:Role=Worker");
+
+        application.Builder.AddCoordination(options =>
+            (options.Role, options.Runs.MaxSteps) = (CoordinationRole.Everything, options.Runs.MaxSteps + 1)
+        );
+
+        application.Get<RunsOptions>().MaxSteps.ShouldBe(8);
+    }
+
+    private static Application WithAgentsByName(params string[] settings)
+    {
+        var application = new Application(settings);
+        application.Builder.Services.AddAgent<Application.Greeter>("before");
+        application
+            .Builder.AddCoordination(options => application.Builder.Services.AddSingleton(options))
+            .AddAgent<Application.Greeter>("after")
+            .AddAgent<Application.Greeter>(Application.Greeting)
+            .AddAgent<Application.Greeter>("strict", agent => agent.StrictReplay = true)
+            .AddAgent<Application.Greeter>("lenient", agent => agent.StrictReplay = false);
+        return application;
+    }
+
+    private static IEnumerable<string> StrictAgents(Application application) =>
+        application.Get<IEnumerable<AgentRegistration>>().Where(agent => agent.Options.StrictReplay).Select(agent => agent.Type);
+}
