@@ -10,15 +10,16 @@ x-service: &service
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   # Builds the connection strings from the team's passwords, which are in its volume and not in the container's settings.
+  # A shell cannot export a name with a hyphen, so env sets those.
   entrypoint:
     - sh
     - -c
     - |
-      cd /run/coordination
-      export ConnectionStrings__CoordinationBroker="amqp://team-$$TEAM:$$(cat broker)@rabbitmq/coordination"
-      export ConnectionStrings__CoordinationDatabase="Host=postgres;Database=coordination;Username=team-$$TEAM;Password=$$(cat database)"
-      export ConnectionStrings__Ledger="Host=ledger;Username=ledger;Password=$$(cat database);GSS Encryption Mode=Disable"
-      cd "/app/$$0" && exec dotnet "Claims.$$0.dll"
+      broker=$$(cat /run/coordination/broker) database=$$(cat /run/coordination/database)
+      export ConnectionStrings__Ledger="Host=ledger;Username=ledger;Password=$$database;GSS Encryption Mode=Disable"
+      cd "/app/$$0" && exec env "ConnectionStrings__coordination-broker=amqp://team-$$TEAM:$$broker@rabbitmq/coordination" \
+        "ConnectionStrings__coordination-database=Host=postgres;Database=coordination;Username=team-$$TEAM;Password=$$database" \
+        dotnet "Claims.$$0.dll"
   depends_on: &installed
     host: { condition: service_healthy }
     teams: { condition: service_completed_successfully }

@@ -1,6 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using Coordination.Contracts.V1;
-using Coordination.Workers;
 using Microsoft.Extensions.AI;
 
 namespace Research;
@@ -12,6 +10,13 @@ internal sealed record Outline([property: Length(1, 5)] string[] Questions);
 internal sealed record Answer(string StepId, string QuestionId, bool Yes);
 
 internal sealed record Review(bool Publish, string Reason);
+
+internal static class Agents
+{
+    public static AgentContract<Note, Note> Lead { get; } = new("lead");
+    public static AgentContract<Note, Note> Researcher { get; } = new("researcher");
+    public static AgentContract<Note, Note> Publisher { get; } = new("publisher");
+}
 
 /// <summary>Plans the research, delegates its questions, and revises the report until it is published.</summary>
 internal sealed class Lead(IChatClient model) : IAgent<Note, Note>
@@ -28,7 +33,7 @@ internal sealed class Lead(IChatClient model) : IAgent<Note, Note>
     {
         var outline = await context.Ask<Outline>(model, [new(ChatRole.User, $"Ask three research questions on: {topic.Text}")]);
         var findings = await Task.WhenAll(
-            outline.Questions.Select((text, i) => context.CallAsync<Note>($"q{i}", "researcher", new Note(text), token))
+            outline.Questions.Select((text, i) => context.CallAsync($"q{i}", Agents.Researcher, new Note(text), token))
         );
         List<ChatMessage> chat =
         [
@@ -44,7 +49,8 @@ internal sealed class Lead(IChatClient model) : IAgent<Note, Note>
                 continue;
             try
             {
-                var plan = Plan.Named("publish").Step("publish", "publisher", draft, decision: Ballot).Build();
+                var plan = Plan.Named("publish");
+                plan.AddStep("publish", Agents.Publisher, draft, new() { Decision = Ballot });
                 await context.CallAsync($"publish-{round}", plan, token);
                 return draft;
             }
@@ -89,7 +95,7 @@ internal sealed class Publisher : IAgent<Note, Note>
 
     public async Task<Note> ExecuteAsync(Note report, AgentContext context, CancellationToken token)
     {
-        if (!context.AskPerson<bool>("approve", $"The reviewers approve. Publish this?\n\n{report.Text}"))
+        if (!await context.AskPersonAsync<bool>("approve", new($"The reviewers approve. Publish this?\n\n{report.Text}"), token))
             throw new PermanentFailure("You rejected the draft.");
         var file = $"report-{context.RootRunId}.md";
         await context.Effect(Publish, report, (_, stop) => File.WriteAllTextAsync(file, report.Text, stop), context.Decision);

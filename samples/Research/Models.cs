@@ -1,7 +1,6 @@
 using System.ClientModel;
 using System.Net;
 using System.Runtime.CompilerServices;
-using Coordination.Workers;
 using Microsoft.Extensions.AI;
 using OpenAI;
 

@@ -1,7 +1,3 @@
-using Coordination.Persistence;
-using Coordination.Sagas.Consensus;
-using Coordination.Sagas.Runs;
-using Coordination.Workers;
 using Research;
 
 var builder = WebApplication.CreateBuilder(args);
@@ -10,39 +6,23 @@ builder.WebHost.UseUrls(settings["urls"] ?? "http://localhost:5080");
 builder.Logging.SetMinimumLevel(LogLevel.Warning).AddFilter("Microsoft.Hosting", LogLevel.Information);
 
 string[] reviewers = ["facts", "clarity", "balance"];
-builder.Services.AddCoordination(c =>
+builder.AddCoordination(coordination =>
 {
-    var stored = settings["broker"] is { } broker
-        ? c.UseRabbitMq(broker).UsePostgres(settings["database"]!)
-        : c.UseInMemory().UseSqlite("research.db");
-    stored
-        .AddRuns(runs => runs.Loops = LoopPolicy.Hold)
-        .AddConsensus(consensus =>
-        {
-            foreach (var name in reviewers)
-            {
-                consensus.Voters.Add(new VoterProfile { Name = name, Family = "model" });
-            }
-
-            consensus.Policies.Add(new BallotPolicy { Name = "review", Voters = [.. reviewers] });
-        });
-});
-builder.Services.AddRunClient();
-
-if (settings.GetValue("agents", true))
-{
-    builder.Services.ConfigureWorkers(settings.GetSection("workers").Bind).AddModels(settings);
-    builder.Services.AddAgent<Lead>("lead", agent => agent.StrictReplay = true);
-    builder.Services.AddAgent<Researcher>("researcher", agent => agent.StrictReplay = true);
-    builder.Services.AddAgent<Publisher>("publisher", agent => agent.StrictReplay = true);
+    coordination.File = "research.db";
+    coordination.Broker = settings["broker"] ?? coordination.Broker;
+    coordination.Database = settings["database"] ?? coordination.Database;
+    coordination.Role = settings.GetValue("agents", true) ? coordination.Role : CoordinationRole.Host;
+    coordination.Consensus.Policies.Add(new BallotPolicy { Name = "review", Voters = [.. reviewers] });
     foreach (var name in reviewers)
-    {
-        builder.Services.AddVoter<Reviewer>(name);
-    }
-}
+        coordination.Consensus.Voters.Add(new VoterProfile { Name = name, Family = "model" });
+});
+
+builder.Services.ConfigureWorkers(settings.GetSection("workers").Bind).AddModels(settings);
+builder.Services.AddAgent<Lead>(Agents.Lead).AddAgent<Researcher>(Agents.Researcher).AddAgent<Publisher>(Agents.Publisher);
+foreach (var name in reviewers)
+    builder.Services.AddVoter<Reviewer>(name);
 
 var app = builder.Build();
-await app.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
 
 // Shows the reason on the page when a message or an answer is refused.
 app.Use(
@@ -66,7 +46,7 @@ app.MapGet("/", () => Results.Stream(typeof(Lead).Assembly.GetManifestResourceSt
 app.MapRunFeed("/runs/{runId}/events").AllowAnonymous();
 app.MapPost(
     "/runs",
-    (Note topic) => runs.SubmitAsync(Plan.Named("research").Budget(usd: 2, whenUsedUp: BudgetMode.Fail).Step("lead", "lead", topic))
+    async (Note topic) => (await runs.SubmitAsync(Agents.Lead, topic, plan: plan => plan.Budget(usd: 2, whenUsedUp: BudgetMode.Fail))).RunId
 );
 app.MapPost("/runs/{run}/answers", (Guid run, Answer answer) => runs.AnswerAsync(run, answer.StepId, answer.QuestionId, answer.Yes, "web"));
 app.MapPost("/runs/{run}/corrections", (Guid run, Note correction) => runs.SendAsync(run, "correction", correction));

@@ -1,5 +1,3 @@
-using Coordination.Workers;
-using Microsoft.Extensions.DependencyInjection;
 using TicketTriage.Agents;
 using TicketTriage.Running;
 
@@ -10,14 +8,14 @@ public static class Fleet
 {
     private static readonly Dictionary<string, Action<IServiceCollection>> Types = new(StringComparer.Ordinal)
     {
-        ["triage"] = services => services.AddAgent<TriageAgent>("triage", AsksModel),
-        ["policy"] = services => services.AddAgent<PolicyAgent>("policy", OnlyComputes),
-        ["fraud"] = services => services.AddAgent<FraudAgent>("fraud", AsksModel),
-        ["mood"] = services => services.AddAgent<MoodAgent>("mood", AsksModel),
-        ["decide"] = services => services.AddAgent<DecideAgent>("decide", OnlyComputes),
-        ["hold"] = services => services.AddAgent<HoldAgent>("hold", agent => agent.StrictReplay = true),
-        ["refund"] = services => services.AddAgent<RefundAgent>("refund", agent => agent.StrictReplay = true),
-        ["reply"] = services => services.AddAgent<ReplyAgent>("reply", agent => agent.StrictReplay = true),
+        ["triage"] = services => services.AddAgent<TriageAgent>(TriageAgent.Contract, AsksModel),
+        ["policy"] = services => services.AddAgent<PolicyAgent>(PolicyAgent.Contract, OnlyComputes),
+        ["fraud"] = services => services.AddAgent<FraudAgent>(FraudAgent.Contract, AsksModel),
+        ["mood"] = services => services.AddAgent<MoodAgent>(MoodAgent.Contract, AsksModel),
+        ["decide"] = services => services.AddAgent<DecideAgent>(DecideAgent.Contract, OnlyComputes),
+        ["hold"] = services => services.AddAgent<HoldAgent>(HoldAgent.Contract, HasEffects),
+        ["refund"] = services => services.AddAgent<RefundAgent>(RefundAgent.Contract, HasEffects),
+        ["reply"] = services => services.AddAgent<ReplyAgent>(ReplyAgent.Contract, HasEffects),
     };
 
     /// <summary>In the order of the plan.</summary>
@@ -53,6 +51,9 @@ public static class Fleet
     // Agents that only compute run inside the message's own transaction; the others claim their work and hold nothing while they wait.
     private static void OnlyComputes(AgentOptions agent) => agent.Inline = true;
 
-    // The monitor then shows the whole conversation, not only the model's answers.
-    private static void AsksModel(AgentOptions agent) => (agent.KeepPrompts, agent.StrictReplay) = (true, true);
+    // The monitor then shows the whole conversation, not only the model's answers. The default of 64 slots would swamp a local model.
+    private static void AsksModel(AgentOptions agent) => (agent.KeepPrompts, agent.Concurrency) = (true, 8);
+
+    // A ledger writes one line at a time, so more slots would only leave more calls unfinished in a crash.
+    private static void HasEffects(AgentOptions agent) => agent.Concurrency = 8;
 }

@@ -1,8 +1,5 @@
 using System.CommandLine;
 using Coordination.Persistence;
-using Coordination.Workers;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Spectre.Console;
 using TicketTriage;
 using TicketTriage.Ballots;

@@ -1,5 +1,3 @@
-using Coordination.Contracts.V1;
-using Coordination.Workers;
 using TicketTriage.Agents;
 using TicketTriage.Tickets;
 
@@ -18,38 +16,23 @@ public static class TicketPlan
 {
     public static RunPlan For(Ticket ticket)
     {
-        var text = new TicketText(ticket.Subject, ticket.Body);
-        return Plan.Named("ticket-triage")
-            .Step("triage", "triage", text)
-            .Step("policy", "policy", new { ticket.Order, ticket.ReceivedAt }, inputFrom: From("triage"))
-            .Step("fraud", "fraud", new FraudInput(text, ticket.Order?.AmountCents ?? 0, ticket.Chargebacks), after: ["triage"])
-            .Step("mood", "mood", text, after: ["triage"])
-            .Step("decide", "decide", new { ticket.Order }, inputFrom: From("policy", "fraud", "mood"))
-            .Step(
-                "hold",
-                "hold",
-                new { Ticket = ticket.Id, ticket.Order },
-                inputFrom: From("decide", member: "decision"),
-                compensateWith: "hold"
-            )
-            .Step("refund", "refund", new { Ticket = ticket.Id, ticket.Order }, inputFrom: From("hold"), pivot: true)
-            .Step(
-                "reply",
-                "reply",
-                new
-                {
-                    Ticket = ticket.Id,
-                    ticket.Customer,
-                    ticket.Subject,
-                },
-                inputFrom: new Dictionary<string, string>(From("triage", "mood", "hold", "refund")) { ["decision"] = "decide" },
-                optional: true
-            )
-            .Build();
+        var (id, order, text) = (ticket.Id, ticket.Order, new TicketText(ticket.Subject, ticket.Body));
+        var fraudInput = new FraudInput(text, order?.AmountCents ?? 0, ticket.Chargebacks);
+        var plan = Plan.Named("ticket-triage");
+        var triage = plan.AddStep("triage", TriageAgent.Contract, text);
+        var policy = plan.AddStep("policy", PolicyAgent.Contract, () => new(triage.Output, order, ticket.ReceivedAt));
+        var fraud = plan.AddStep("fraud", FraudAgent.Contract, fraudInput, new() { After = [triage] });
+        var mood = plan.AddStep("mood", MoodAgent.Contract, text, new() { After = [triage] });
+        var decide = plan.AddStep("decide", DecideAgent.Contract, () => new(order, policy.Output, fraud.Output, mood.Output));
+        var hold = plan.AddStep("hold", HoldAgent.Contract, () => new(id, order, decide.Output), new() { Compensate = true });
+        var refund = plan.AddStep("refund", RefundAgent.Contract, () => new(id, order, hold.Output), new() { Pivot = true });
+        plan.AddStep(
+            "reply",
+            ReplyAgent.Contract,
+            () => new(id, ticket.Customer, ticket.Subject, triage.Output, decide.Output, mood.Output, hold.Output, refund.Output),
+            // The order of dependencies is part of a plan's identity, and stored runs have this one.
+            new() { After = [triage, mood, hold, refund], Optional = true }
+        );
+        return plan.Build();
     }
-
-    // The output of step "policy" becomes the input's member "policy".
-    private static Dictionary<string, string> From(params string[] steps) => steps.ToDictionary(step => step);
-
-    private static Dictionary<string, string> From(string step, string member) => new() { [member] = step };
 }

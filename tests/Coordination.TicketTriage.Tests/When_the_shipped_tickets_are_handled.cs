@@ -49,6 +49,16 @@ public sealed class When_the_shipped_tickets_are_handled
         }
     }
 
+    /// <summary>Every release up to 0.4 stored these hashes. With another one, the sample could not resume what such a release left behind.</summary>
+    [Theory]
+    [InlineData("TKT-1001", "d8c090101598f49698d5161a150e480677cc80588dedc7f8309e8e5279c7c001")]
+    [InlineData("TKT-1004", "a3ba8c5b262092757c1951894dc164ccdbfc65713d3fe8da59a16539b09e0a43")]
+    public async Task A_plan_without_its_contracts_is_the_one_that_earlier_releases_stored(string id, string hash)
+    {
+        var ticket = (await ShippedAsync()).Tickets.Single(one => one.Id == id);
+        PlanHash.Of(EarlierRuns.WithoutContracts(TicketPlan.For(ticket))).ShouldBe(hash);
+    }
+
     [Fact]
     public void The_largest_ticket_a_file_may_hold_still_makes_a_plan_within_limits()
     {

@@ -1,5 +1,4 @@
 using Claims.Contracts;
-using Coordination.Workers;
 
 namespace Claims.Api;
 

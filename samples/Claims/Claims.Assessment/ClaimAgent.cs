@@ -1,5 +1,4 @@
 using Claims.Contracts;
-using Coordination.Workers;
 using Microsoft.Extensions.AI;
 
 namespace Claims.Assessment;

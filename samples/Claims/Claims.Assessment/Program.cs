@@ -1,10 +1,7 @@
 using Claims.Assessment;
 
 var builder = Host.CreateApplicationBuilder(args);
-var broker = builder.Configuration.GetConnectionString("CoordinationBroker")!;
-var database = builder.Configuration.GetConnectionString("CoordinationDatabase")!;
-
-builder.Services.AddCoordination(c => c.UseRabbitMq(broker).UsePostgres(database));
+builder.AddCoordination(coordination => coordination.Role = CoordinationRole.Worker);
 builder.Services.AddAssessment();
 
 await builder.Build().RunAsync();

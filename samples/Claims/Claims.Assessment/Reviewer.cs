@@ -1,4 +1,3 @@
-using Coordination.Workers;
 using Microsoft.Extensions.AI;
 
 namespace Claims.Assessment;

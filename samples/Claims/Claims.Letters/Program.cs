@@ -10,7 +10,7 @@ builder.Services.AddMassTransit(bus =>
     bus.UsingRabbitMq(
         (context, rabbit) =>
         {
-            rabbit.Host(new Uri(builder.Configuration.GetConnectionString("CoordinationBroker")!));
+            rabbit.Host(new Uri(builder.Configuration.GetConnectionString("coordination-broker")!));
             rabbit.ReceiveEndpoint(
                 "events-letters",
                 endpoint =>

@@ -3,12 +3,9 @@ using Claims.Assessment;
 using Claims.Contracts;
 using Claims.Payments;
 using Coordination.Persistence;
-using Coordination.Sagas.Consensus;
 using Coordination.TestHost;
-using Coordination.Workers;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.Extensions.DependencyInjection;
 using Shouldly;
 using Xunit;
 
@@ -70,7 +67,7 @@ public sealed class A_claim : IDisposable
 
     private void AddClaims(CoordinationBuilder coordination)
     {
-        coordination.Services.AddSingleton<IMail>(mail).AddSingleton<IBank>(bank);
+        coordination.Services.AddSingleton<IMail>(mail).AddSingleton<IBank>(bank).AddStrictChecks();
         coordination.Services.AddAssessment().AddPayments(db => db.UseSqlite(ledger));
         coordination.AddConsensus(consensus =>
         {

@@ -1,4 +1,3 @@
-using Coordination.Workers;
 using TicketTriage.Tickets;
 
 namespace TicketTriage.Agents;
@@ -19,6 +18,8 @@ public enum Verdict
 /// <summary>Joins the three findings. Of two that differ the more careful one wins.</summary>
 public sealed class DecideAgent : IAgent<DecideInput, Decision>
 {
+    public static AgentContract<DecideInput, Decision> Contract { get; } = new("decide");
+
     public Task<Decision> ExecuteAsync(DecideInput input, AgentContext context, CancellationToken cancellationToken)
     {
         var decision = (input.Policy.Verdict, input.Fraud.Suspicion, input.Mood.Mood) switch

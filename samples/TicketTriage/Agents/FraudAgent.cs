@@ -1,5 +1,3 @@
-using Coordination.Workers;
-
 namespace TicketTriage.Agents;
 
 public sealed record FraudInput(TicketText Text, long OrderAmountCents, int Chargebacks);
@@ -20,6 +18,8 @@ public enum Suspicion
 /// <summary>Looks for charge-back patterns, and for texts that address the software instead of the shop. Its model may call a tool.</summary>
 public sealed class FraudAgent(TicketReader model) : IAgent<FraudInput, FraudFinding>
 {
+    public static AgentContract<FraudInput, FraudFinding> Contract { get; } = new("fraud");
+
     public const string HistoryTool = "get_payment_history";
 
     private const string Task =

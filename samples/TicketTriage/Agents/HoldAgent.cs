@@ -1,5 +1,3 @@
-using Coordination.Contracts;
-using Coordination.Workers;
 using TicketTriage.Outside;
 using TicketTriage.Tickets;
 
@@ -15,6 +13,8 @@ public sealed record HoldReceipt(string? Key, long AmountCents, string? OtherTic
 /// <summary>Sets the amount of an approved refund aside, once per order; gives it free again when the refund fails.</summary>
 public sealed class HoldAgent(HoldLedger holds) : ICompensatingAgent<HoldInput, HoldReceipt>
 {
+    public static AgentContract<HoldInput, HoldReceipt> Contract { get; } = new("hold");
+
     // The ledger knows the keys it has carried out.
     private static readonly EffectTool Hold = new("hold", EffectClass.Keyed) { Scope = ["order"] };
 

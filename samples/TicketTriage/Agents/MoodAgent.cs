@@ -1,5 +1,3 @@
-using Coordination.Workers;
-
 namespace TicketTriage.Agents;
 
 /// <summary>How the customer feels; sets the tone of the reply and who gives bad news.</summary>
@@ -15,6 +13,8 @@ public enum Mood
 /// <summary>Reads the customer's mood.</summary>
 public sealed class MoodAgent(TicketReader model) : IAgent<TicketText, MoodFinding>
 {
+    public static AgentContract<TicketText, MoodFinding> Contract { get; } = new("mood");
+
     private const string Task = "In which mood did the customer write this support ticket?";
 
     private static readonly Keywords<Mood> Rules =

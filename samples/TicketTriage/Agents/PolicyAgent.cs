@@ -1,4 +1,3 @@
-using Coordination.Workers;
 using TicketTriage.Tickets;
 
 namespace TicketTriage.Agents;
@@ -19,6 +18,8 @@ public enum PolicyVerdict
 /// <summary>Applies the refund policy to the facts of the order. It never sees what the customer wrote.</summary>
 public sealed class PolicyAgent : IAgent<PolicyInput, PolicyFinding>
 {
+    public static AgentContract<PolicyInput, PolicyFinding> Contract { get; } = new("policy");
+
     public static readonly TimeSpan ReturnTime = TimeSpan.FromDays(30);
     public static readonly TimeSpan WarrantyTime = TimeSpan.FromDays(365);
     public const long MaxAmountCents = 500_00;

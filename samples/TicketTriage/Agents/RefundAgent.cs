@@ -1,4 +1,3 @@
-using Coordination.Workers;
 using TicketTriage.Outside;
 using TicketTriage.Tickets;
 
@@ -15,6 +14,8 @@ public sealed record RefundReceipt(long AmountCents);
 /// </summary>
 public sealed class RefundAgent(PaymentProvider payments) : IAgent<RefundInput, RefundReceipt>
 {
+    public static AgentContract<RefundInput, RefundReceipt> Contract { get; } = new("refund");
+
     private static readonly EffectTool Refund = new("refund", EffectClass.Keyed) { Scope = ["order"] };
 
     public async Task<RefundReceipt> ExecuteAsync(RefundInput input, AgentContext context, CancellationToken cancellationToken)

@@ -1,4 +1,3 @@
-using Coordination.Workers;
 using TicketTriage.Outside;
 
 namespace TicketTriage.Agents;
@@ -29,6 +28,8 @@ public enum TicketResult
 /// <summary>Writes to the customer: a second outside effect.</summary>
 public sealed class ReplyAgent(MailFolder mail) : IAgent<ReplyInput, ReplyReceipt>
 {
+    public static AgentContract<ReplyInput, ReplyReceipt> Contract { get; } = new("reply");
+
     // True of this folder, which names a mail's file by its key. A mail server would send a second mail: Irreversible.
     private static readonly EffectTool Mail = new("mail", EffectClass.Keyed) { Scope = ["to"] };
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Coordination.Workers;
 using Microsoft.Extensions.AI;
 using Microsoft.Extensions.Logging;
 

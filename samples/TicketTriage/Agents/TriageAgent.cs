@@ -1,5 +1,3 @@
-using Coordination.Workers;
-
 namespace TicketTriage.Agents;
 
 /// <summary>What the customer wrote: all that agents who read text are given.</summary>
@@ -21,6 +19,8 @@ public enum TicketKind
 /// <summary>Reads the ticket: what does the customer want?</summary>
 public sealed class TriageAgent(TicketReader model) : IAgent<TicketText, Triage>
 {
+    public static AgentContract<TicketText, Triage> Contract { get; } = new("triage");
+
     private const string Task =
         "Which kind of support ticket is this? damaged: money back for a broken or wrong item. refund: money back otherwise.";
 

@@ -1,4 +1,3 @@
-using Coordination.Workers;
 using TicketTriage.Agents;
 using TicketTriage.Outside;
 
@@ -7,6 +6,8 @@ namespace TicketTriage.Ballots;
 /// <summary>Pays a refund, and only one that was decided: with exactly these facts, and once for each decision.</summary>
 public sealed class PayAgent(PaymentProvider payments) : IAgent<RefundCase, RefundReceipt>
 {
+    public static AgentContract<RefundCase, RefundReceipt> Contract { get; } = new("pay");
+
     private static readonly EffectTool Pay = new("refund", EffectClass.Keyed) { Scope = ["order"], Tier = "T1" };
 
     public Task<RefundReceipt> ExecuteAsync(RefundCase refund, AgentContext context, CancellationToken cancellationToken) =>

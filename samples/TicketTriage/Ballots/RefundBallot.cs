@@ -1,7 +1,3 @@
-using Coordination.Contracts.V1;
-using Coordination.Sagas.Consensus;
-using Coordination.Workers;
-using Microsoft.Extensions.DependencyInjection;
 using TicketTriage.Tickets;
 
 namespace TicketTriage.Ballots;
@@ -41,26 +37,23 @@ public static class RefundBallot
         services.AddVoter<PolicyVoter>("policy-voter", voter => voter.Inline = true);
         services.AddVoter<GoodwillVoter>("goodwill-voter", voter => voter.Inline = true);
         services.AddVoter<FraudDesk>("fraud-desk", voter => voter.Inline = true);
-        services.AddAgent<PayAgent>("pay", agent => agent.StrictReplay = true);
+        services.AddAgent<PayAgent>(PayAgent.Contract);
     }
 
     /// <summary>One step that pays, and a ballot before it. Without the flag nobody asks the expert more than any other voter.</summary>
     public static RunPlan PlanFor(Ticket ticket, bool withConsensus, TimeSpan? within = null)
     {
-        var plan = Plan.Named("disputed-refund")
-            .Step(
-                "pay",
-                "pay",
-                new RefundCase(ticket.Id, ticket.Order!.Id, ticket.Order.AmountCents, ticket.Chargebacks),
-                decision: new DecisionPlan
-                {
-                    Policy = "refund",
-                    Question = $"Refund order {ticket.Order.Id} at once, or have a person review it?",
-                    Allow = "refund",
-                    Others = ["review"],
-                    Flags = withConsensus && ticket.Chargebacks > 0 ? ["fraud"] : null,
-                }
-            );
+        var refund = new RefundCase(ticket.Id, ticket.Order!.Id, ticket.Order.AmountCents, ticket.Chargebacks);
+        var ballot = new DecisionPlan
+        {
+            Policy = "refund",
+            Question = $"Refund order {ticket.Order.Id} at once, or have a person review it?",
+            Allow = "refund",
+            Others = ["review"],
+            Flags = withConsensus && ticket.Chargebacks > 0 ? ["fraud"] : null,
+        };
+        var plan = Plan.Named("disputed-refund");
+        plan.AddStep("pay", PayAgent.Contract, refund, new() { Decision = ballot });
         return (within is { } time ? plan.Within(time) : plan).Build();
     }
 

@@ -1,7 +1,4 @@
 using System.Text.Json;
-using Coordination.Workers;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using TicketTriage.Outside;
 using TicketTriage.Running;
 using TicketTriage.Tickets;
@@ -34,7 +31,7 @@ public static class RefundBallotDemo
                 Requester = "ticket-triage",
                 BusinessScope = $"{ticket.About}, by {(consensus ? "ballot" : "majority")}",
             };
-            await runs.SubmitAsync(RefundBallot.PlanFor(ticket, consensus), submit, stop);
+            await runs.SubmitOrJoinAsync(RefundBallot.PlanFor(ticket, consensus), submit, stop);
         }
 
         var (paid, escalated) = (0, 0);

@@ -1,5 +1,3 @@
-using Coordination.Workers;
-
 namespace TicketTriage.Ballots;
 
 /// <summary>What the voters are shown: facts of our own books, nothing a customer wrote.</summary>

@@ -1,5 +1,3 @@
-using Coordination.Workers;
-
 namespace TicketTriage.Dining;
 
 /// <summary>A seat at the table of one model, and the numbers of its forks.</summary>
@@ -11,15 +9,10 @@ public sealed record Meal(bool Ate, bool Deadlocked, bool Blocked);
 /// <summary>Picks up forks one at a time as its recorded model did, until it has eaten. It knows nothing of locks: only its plan names them.</summary>
 public sealed class DinerAgent(IReadOnlyDictionary<string, DiningTable> tables, TimeProvider time) : IAgent<Seat, Meal>
 {
-    public const string Type = "diner";
+    public static AgentContract<Seat, Meal> Contract { get; } = new("diner");
 
     /// <summary>The time between seeing the table and moving, in which a neighbor without a lock would interfere.</summary>
     private static readonly TimeSpan Thinking = TimeSpan.FromMilliseconds(10);
-
-    public static PlanBuilder PlanFor(string model, int seat) =>
-        Plan.Named("dinner")
-            .Step("eat", Type, new Seat(model, seat, DiningTable.LeftOf(seat), DiningTable.RightOf(seat)))
-            .Locks("{/model}/fork/{/left}", "{/model}/fork/{/right}");
 
     public Task<Meal> ExecuteAsync(Seat input, AgentContext context, CancellationToken cancellationToken) =>
         context.Effect("eat", EffectClass.Idempotent, input, (_, token) => EatAsync(input.Model, input.Number, token));

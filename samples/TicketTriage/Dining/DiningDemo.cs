@@ -1,7 +1,4 @@
 using System.Text.Json;
-using Coordination.Workers;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Spectre.Console;
 
 namespace TicketTriage.Dining;
@@ -17,10 +14,7 @@ public static class DiningDemo
             RecordedModel.All.ToDictionary(model => model.Name, _ => new DiningTable(), StringComparer.Ordinal)
         );
         // Every diner has a slot, so only the locks keep neighbors apart.
-        services.AddAgent<DinerAgent>(
-            DinerAgent.Type,
-            agent => (agent.Concurrency, agent.StrictReplay) = (RecordedModel.All.Count * DiningTable.Seats, true)
-        );
+        services.AddAgent<DinerAgent>(DinerAgent.Contract, agent => agent.Concurrency = RecordedModel.All.Count * DiningTable.Seats);
     }
 
     /// <summary>Returns 0 if every diner has eaten in every round, undisturbed.</summary>
@@ -32,7 +26,7 @@ public static class DiningDemo
         try
         {
             var runs = host.Services.GetRequiredService<RunClient>();
-            await Fleet.WaitAsync(runs, [DinerAgent.Type], stop);
+            await Fleet.WaitAsync(runs, [DinerAgent.Contract.AgentType], stop);
             outcomes = await Task.WhenAll(RecordedModel.All.Select(model => DineAsync(runs, model, rounds, stop)));
         }
         finally
@@ -72,12 +66,21 @@ public static class DiningDemo
 
         async Task<Meal> EatAsync(int seat)
         {
-            var id = await runs.SubmitAsync(DinerAgent.PlanFor(model.Name, seat).Within(Patience), cancellationToken: stop);
-            var run = await runs.WaitAsync(id, 2 * Patience, stop);
-            // A run that never gets its locks expires, which counts as a deadlock.
-            return run.Outputs.TryGetValue("eat", out var meal)
-                ? meal.Deserialize<Meal>(JsonSerializerOptions.Web)!
-                : new Meal(Ate: false, Deadlocked: run.Status == "expired", Blocked: false);
+            var run = await runs.SubmitAsync(
+                DinerAgent.Contract,
+                new Seat(model.Name, seat, DiningTable.LeftOf(seat), DiningTable.RightOf(seat)),
+                plan: plan => plan.Locks("{/model}/fork/{/left}", "{/model}/fork/{/right}").Within(Patience),
+                cancellationToken: stop
+            );
+            try
+            {
+                return (await runs.WaitAsync(run, 2 * Patience, stop)).Value;
+            }
+            catch (RunFailure failure)
+            {
+                // A run that never gets its locks expires, which counts as a deadlock.
+                return new Meal(Ate: false, Deadlocked: failure.Run.Status == "expired", Blocked: false);
+            }
         }
     }
 

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Coordination.Workers;
 using Microsoft.Extensions.AI;
 using TicketTriage.Agents;
 using TicketTriage.Runaway;

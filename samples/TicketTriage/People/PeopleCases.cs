@@ -1,6 +1,3 @@
-using Coordination.Contracts.V1;
-using Coordination.Workers;
-using Microsoft.Extensions.DependencyInjection;
 using TicketTriage.Ballots;
 using TicketTriage.Tickets;
 
@@ -16,8 +13,7 @@ public static class PeopleCases
     public static void AddAgents(IServiceCollection services)
     {
         RefundBallot.AddAgents(services);
-        services.AddAgent<TransferAgent>("transfer", agent => agent.StrictReplay = true);
-        services.AddAgent<VoucherAgent>("voucher", agent => agent.StrictReplay = true);
+        services.AddAgent<TransferAgent>(TransferAgent.Contract).AddAgent<VoucherAgent>(VoucherAgent.Contract);
     }
 
     /// <summary>Submits them; the same ones again join those that are there.</summary>
@@ -26,7 +22,7 @@ public static class PeopleCases
         await Fleet.WaitAsync(runs, AgentTypes, stop);
         foreach (var ticket in RefundBallot.Disputed(tickets))
         {
-            await runs.SubmitAsync(
+            await runs.SubmitOrJoinAsync(
                 RefundBallot.PlanFor(ticket, withConsensus: true, Patience),
                 Named($"{ticket.Id}/people", $"{ticket.About}, disputed"),
                 stop
@@ -34,18 +30,14 @@ public static class PeopleCases
         }
 
         var of = tickets is [var first, ..] ? first.Id : "none";
-        await runs.SubmitAsync(TransferPlan, Named($"{of}/transfer", "LOST-4711 of Paper & Sons"), stop);
-        await runs.SubmitAsync(VoucherPlan, Named($"{of}/voucher", "a late delivery"), stop);
+        var transfer = Plan.Named("supplier-payment").Within(Patience);
+        transfer.AddStep("transfer", TransferAgent.Contract, new("Paper & Sons", "LOST-4711", 129_900));
+        await runs.SubmitOrJoinAsync(transfer, Named($"{of}/transfer", "LOST-4711 of Paper & Sons"), stop);
+
+        var voucher = Plan.Named("goodwill").Within(Patience);
+        voucher.AddStep("voucher", VoucherAgent.Contract, new("LATE-0815", 1_500));
+        await runs.SubmitOrJoinAsync(voucher, Named($"{of}/voucher", "a late delivery"), stop);
     }
-
-    private static RunPlan TransferPlan { get; } =
-        Plan.Named("supplier-payment")
-            .Step("transfer", "transfer", new TransferOrder("Paper & Sons", "LOST-4711", 129_900))
-            .Within(Patience)
-            .Build();
-
-    private static RunPlan VoucherPlan { get; } =
-        Plan.Named("goodwill").Step("voucher", "voucher", new Voucher("LATE-0815", 1_500)).Within(Patience).Build();
 
     private static SubmitOptions Named(string id, string about) =>
         new()

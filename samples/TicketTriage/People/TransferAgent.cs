@@ -1,4 +1,3 @@
-using Coordination.Workers;
 using TicketTriage.Outside;
 
 namespace TicketTriage.People;
@@ -13,6 +12,8 @@ public sealed record TransferReceipt(string Number);
 /// </summary>
 public sealed class TransferAgent : IAgent<TransferOrder, TransferReceipt>
 {
+    public static AgentContract<TransferOrder, TransferReceipt> Contract { get; } = new("transfer");
+
     private static readonly EffectTool Transfer = new("transfer", EffectClass.Irreversible) { Scope = ["account", "amountCents"] };
 
     public Task<TransferReceipt> ExecuteAsync(TransferOrder order, AgentContext context, CancellationToken cancellationToken) =>

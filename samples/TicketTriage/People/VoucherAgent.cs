@@ -1,5 +1,3 @@
-using Coordination.Workers;
-
 namespace TicketTriage.People;
 
 public sealed record Voucher(string Order, long AmountCents);
@@ -7,6 +5,12 @@ public sealed record Voucher(string Order, long AmountCents);
 /// <summary>Asks a person whether a customer gets a voucher. Its step is suspended until the answer arrives.</summary>
 public sealed class VoucherAgent : IAgent<Voucher, bool>
 {
+    public static AgentContract<Voucher, bool> Contract { get; } = new("voucher");
+
     public Task<bool> ExecuteAsync(Voucher voucher, AgentContext context, CancellationToken cancellationToken) =>
-        Task.FromResult(context.AskPerson<bool>("grant", $"Grant a voucher of {voucher.AmountCents} cents for order {voucher.Order}?"));
+        context.AskPersonAsync<bool>(
+            "grant",
+            new($"Grant a voucher of {voucher.AmountCents} cents for order {voucher.Order}?"),
+            cancellationToken
+        );
 }

@@ -1,6 +1,4 @@
 using System.Text.Json;
-using Coordination.Contracts.V1;
-using Coordination.Workers;
 using Microsoft.Extensions.AI;
 using TicketTriage.Models;
 using TicketTriage.Tickets;
@@ -18,11 +16,9 @@ public sealed record Clarification(string Question);
 /// </summary>
 public sealed class ClarifyingAgent(ScriptedModel model, RunClient runs) : IAgent<Conversation, Clarification>
 {
-    public const string Analyst = "analyst";
-    public const string Verifier = "verifier";
+    public static AgentContract<Conversation, Clarification> Analyst { get; } = new("analyst");
 
-    public static RunPlan PlanFor(string agentType, Conversation conversation) =>
-        Plan.Named("clarification").Step("clarify", agentType, conversation).Build();
+    public static AgentContract<Conversation, Clarification> Verifier { get; } = new("verifier");
 
     public async Task<Clarification> ExecuteAsync(Conversation input, AgentContext context, CancellationToken cancellationToken)
     {
@@ -42,8 +38,8 @@ public sealed class ClarifyingAgent(ScriptedModel model, RunClient runs) : IAgen
             Requester = context.AgentType,
             Detached = true,
         };
-        var other = context.AgentType == Analyst ? Verifier : Analyst;
-        await runs.SubmitAsync(PlanFor(other, input with { Messages = [.. input.Messages, reply.Question] }), next, cancellationToken);
+        var other = context.AgentType == Analyst.AgentType ? Verifier : Analyst;
+        await runs.SubmitAsync(other, input with { Messages = [.. input.Messages, reply.Question] }, next, plan: null, cancellationToken);
         return reply;
     }
 

@@ -1,26 +1,23 @@
 using System.Data.Common;
 using System.Text.Json;
 using Coordination.Persistence;
-using Coordination.Workers;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using TicketTriage.Models;
 using TicketTriage.Running;
 
 namespace TicketTriage.Runaway;
 
-/// <summary>Starts a loop between two agents, and prints the host's alerts about it. No budget is set: <c>LoopPolicy.Hold</c> alone stops the loop.</summary>
+/// <summary>Starts a loop between two agents, and prints the host's alerts about it. No budget is set: the host holds a loop by default.</summary>
 public static class RunawayDemo
 {
-    private static readonly string[] AgentTypes = [ClarifyingAgent.Analyst, ClarifyingAgent.Verifier];
+    private static readonly AgentContract[] Contracts = [ClarifyingAgent.Analyst, ClarifyingAgent.Verifier];
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     public static void AddAgents(IServiceCollection services)
     {
         services.AddSingleton<ScriptedModel>().AddModelPrice(ScriptedModel.Name, ScriptedModel.Price);
-        foreach (var type in AgentTypes)
+        foreach (var contract in Contracts)
         {
-            services.AddAgent<ClarifyingAgent>(type, agent => (agent.KeepPrompts, agent.StrictReplay) = (true, true));
+            services.AddAgent<ClarifyingAgent>(contract, agent => agent.KeepPrompts = true);
         }
     }
 
@@ -45,10 +42,10 @@ public static class RunawayDemo
     private static async Task ShowAsync(IHost host, CancellationToken stop)
     {
         var (runs, database) = (host.Services.GetRequiredService<RunClient>(), host.Services.GetRequiredService<IUnitOfWorkFactory>());
-        await Fleet.WaitAsync(runs, AgentTypes, stop);
+        await Fleet.WaitAsync(runs, Contracts.Select(contract => contract.AgentType), stop);
         var chain = Guid.CreateVersion7();
-        var plan = ClarifyingAgent.PlanFor(ClarifyingAgent.Analyst, new Conversation(chain, ["How much do we refund for order A-4711?"]));
-        await runs.SubmitAsync(plan, new SubmitOptions { RunId = chain, Requester = "ticket-triage" }, stop);
+        var first = new Conversation(chain, ["How much do we refund for order A-4711?"]);
+        await runs.SubmitAsync(ClarifyingAgent.Analyst, first, new() { RunId = chain, Requester = "ticket-triage" }, plan: null, stop);
         Console.WriteLine("The analyst and the verifier now ask each other for clarification. Neither will ever stop.");
 
         var printed = new HashSet<string>(StringComparer.Ordinal);

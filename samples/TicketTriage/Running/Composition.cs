@@ -1,11 +1,6 @@
 using System.ClientModel;
 using System.ClientModel.Primitives;
-using Coordination.Persistence;
-using Coordination.Sagas.Runs;
-using Coordination.Workers;
 using Microsoft.Extensions.AI;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using OpenAI;
 using TicketTriage.Agents;
@@ -18,7 +13,7 @@ using TicketTriage.Runaway;
 
 namespace TicketTriage.Running;
 
-/// <summary>Puts the process together: the backbone, this program's agents, and the outside world they act on.</summary>
+/// <summary>Puts the process together: Coordination, this program's agents, and the outside world they act on.</summary>
 public static class Composition
 {
     public static IHost Build(SampleOptions options)
@@ -28,7 +23,7 @@ public static class Composition
         builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         builder.Logging.SetMinimumLevel(options.Submits ? LogLevel.Error : LogLevel.Information);
         builder.AddCoordinationTelemetry("ticket-triage");
-        AddBackbone(builder.Services, options);
+        builder.AddCoordination(coordination => Configure(coordination, options));
         AddOutsideWorld(builder.Services, options.Data);
         // The price of a model behind --chat-endpoint is not known here: set it with AddModelPrice to see cost beside the tokens.
         builder.Services.AddSingleton(
@@ -56,30 +51,21 @@ public static class Composition
             }
         }
 
-        return page is null ? ((HostApplicationBuilder)builder).Build() : MonitorPage.Build(page);
+        return page is null ? ((HostApplicationBuilder)builder).Build() : page.Build();
     }
 
-    private static void AddBackbone(IServiceCollection services, SampleOptions options)
+    private static void Configure(CoordinationOptions coordination, SampleOptions options)
     {
-        services.AddCoordination(backbone =>
+        coordination.Role = options.Role switch
         {
-            if (options is { Broker: { } broker, Database: { } database })
-            {
-                backbone.UseRabbitMq(broker).UsePostgres(PostgresAddress.ToConnectionString(database));
-            }
-            else
-            {
-                Directory.CreateDirectory(options.Data.Path);
-                backbone.UseInMemory().UseSqlite(options.Data.Database);
-            }
-
-            if (options.HostsRuns)
-            {
-                backbone.AddRuns(runs => runs.Loops = LoopPolicy.Hold);
-                backbone.AddConsensus(RefundBallot.Policies);
-            }
-        });
-        services.AddRunClient();
+            Role.Host => CoordinationRole.Host,
+            Role.Worker => CoordinationRole.Worker,
+            Role.Submit => CoordinationRole.Client,
+            _ => CoordinationRole.Everything,
+        };
+        (coordination.Broker, coordination.Database, coordination.File) = (options.Broker, options.Database, options.Data.Database);
+        coordination.Migrate = options.Migrate;
+        RefundBallot.Policies(coordination.Consensus);
     }
 
     private static void AddOutsideWorld(IServiceCollection services, DataFolder data)

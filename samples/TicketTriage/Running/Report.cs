@@ -1,5 +1,3 @@
-using Coordination.Contracts;
-using Coordination.Workers;
 using Spectre.Console;
 using TicketTriage.Agents;
 using TicketTriage.Outside;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Data.Common;
-using Coordination.Workers;
 using TicketTriage.Tickets;
 
 namespace TicketTriage.Running;
@@ -39,7 +38,7 @@ public sealed class RunWatch(RunClient runs, IReadOnlyList<Ticket> tickets)
                     BusinessScope = tickets[i].About,
                 };
                 // Once more is safe: the run has its id from the ticket.
-                var run = await PatientlyAsync(() => runs.SubmitAsync(TicketPlan.For(tickets[i]), options, stop), stop);
+                var run = await PatientlyAsync(() => runs.SubmitOrJoinAsync(TicketPlan.For(tickets[i]), options, stop), stop);
                 Interlocked.Increment(ref submitted);
                 ends.Add(EndAsync(i, run, cancellationToken));
             }
