@@ -217,7 +217,7 @@ public sealed class The_analyzer
     [Theory]
     [InlineData("default", "")]
     [InlineData("strict", "COORD001 COORD002 COORD003")]
-    [InlineData("all", "COORD001 COORD002 COORD003 COORD005 COORD006 COORD007 COORD008")]
+    [InlineData("all", "COORD001 COORD002 COORD003 COORD005 COORD006 COORD007 COORD008 COORD009")]
     public void Names_every_suggestion_at_each_level_and_adds_no_warning_to_a_released_level(string level, string warnings)
     {
         var lines = File.ReadAllLines(Path.Combine(ManualBlock.Root, $"src/Coordination.Workers/buildTransitive/{level}.globalconfig"));

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Xml.Linq;
 using Coordination.Analyzers;
 using Coordination.Testing;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Microsoft.CodeAnalysis.Diagnostics;
 using Microsoft.CodeAnalysis.Text;
 
@@ -15,7 +17,7 @@ namespace Coordination.EndToEnd.Tests.Typed;
 public sealed class The_code_of_the_manual
 {
     // No rule applies to a file that has none of these names.
-    private static readonly string[] Examined = ["AgentContext", "AddAgent", "AddStep"];
+    private static readonly string[] Examined = ["AgentContext", "AddAgent", "AddStep", "Plan.Named", "AddCoordination"];
 
     private static readonly string[] Usings =
     [
@@ -31,18 +33,18 @@ public sealed class The_code_of_the_manual
     ];
 
     [Fact]
-    public async Task Breaks_no_rule_of_the_analyzer()
+    public async Task Breaks_no_rule_of_the_analyzer_and_uses_no_hidden_name()
     {
         var fragments = ManualBlock
             .All.Where(block => block is { Mark: "csharp", IsProgram: false, IsGlobalUsings: false })
             .SelectMany(block => block.Text.Split("\n\n"))
             .Select(Bare)
             .ToList();
-        var (analyzed, reported) = (0, new List<Diagnostic>());
+        var (analyzed, reported, hidden) = (0, new List<Diagnostic>(), new List<string>());
 
         foreach (var project in Directory.GetDirectories(Path.Combine(ManualBlock.Root, "tests")))
         {
-            var files = Directory.GetFiles(project, "*.cs", SearchOption.AllDirectories).ToDictionary(file => file, File.ReadAllText);
+            var files = Sources(project);
             var places = files
                 .Where(file => Examined.Any(name => file.Value.Contains(name, StringComparison.Ordinal)))
                 .SelectMany(file => Find(fragments, file.Value).Select(span => (File: file.Key, Span: span)))
@@ -59,27 +61,57 @@ public sealed class The_code_of_the_manual
                 var all = TextSpan.FromBounds(spans.Min(span => span.Start), spans.Max(span => span.End));
                 var found = await analysis.GetAnalyzerSemanticDiagnosticsAsync(model, all, CancellationToken.None);
                 reported.AddRange(found.Where(one => spans.Any(one.Location.SourceSpan.OverlapsWith)));
+                hidden.AddRange(spans.SelectMany(span => HiddenNames(model, span)));
                 analyzed += spans.Count();
             }
         }
 
         reported.ShouldBeEmpty();
+        hidden.ShouldBeEmpty();
         analyzed.ShouldBeGreaterThan(fragments.Count / 2);
     }
 
-    private static CSharpCompilation Compile(string project, Dictionary<string, string> files)
+    [Fact]
+    public void And_the_samples_use_no_hidden_name()
+    {
+        var ofPackage = UsingsOf(Path.Combine(ManualBlock.Root, "src/Coordination.Hosting/buildTransitive/Coordination.props"));
+        var models = Directory
+            .GetFiles(Path.Combine(ManualBlock.Root, "samples"), "*.csproj", SearchOption.AllDirectories)
+            .Select(project => Path.GetDirectoryName(project)!)
+            .Select(folder => Compile(folder, Sources(folder), [.. ofPackage, "Microsoft.AspNetCore.Builder"]))
+            .SelectMany(sample => sample.SyntaxTrees.Select(tree => sample.GetSemanticModel(tree)))
+            .ToList();
+
+        models.ShouldNotBeEmpty();
+        models.SelectMany(model => HiddenNames(model, model.SyntaxTree.GetRoot().Span)).ShouldBeEmpty();
+    }
+
+    private static Dictionary<string, string> Sources(string project) =>
+        Directory.GetFiles(project, "*.cs", SearchOption.AllDirectories).ToDictionary(file => file, File.ReadAllText);
+
+    /// <summary>The uses of our types and members that code completion does not offer.</summary>
+    private static IEnumerable<string> HiddenNames(SemanticModel model, TextSpan span) =>
+        from name in model.SyntaxTree.GetRoot().DescendantNodes(span).OfType<SimpleNameSyntax>()
+        where !name.IsVar
+        let symbol = model.GetSymbolInfo(name).Symbol
+        where
+            symbol?.ContainingAssembly?.Name.StartsWith("Coordination.", StringComparison.Ordinal) == true
+            && symbol.GetAttributes().Any(one => one.AttributeClass?.Name == nameof(EditorBrowsableAttribute))
+        select $"{name.GetLocation().GetLineSpan()}: {name}";
+
+    private static CSharpCompilation Compile(string project, Dictionary<string, string> files, params string[] imported)
     {
         var name = Path.GetFileName(project);
-        var usings = XDocument
-            .Load(Path.Combine(project, $"{name}.csproj"))
-            .Descendants("Using")
-            .Select(one => one.Attribute("Include")!.Value);
+        var usings = UsingsOf(Path.Combine(project, $"{name}.csproj")).Concat(imported);
         return The_compiler
             .Empty.WithAssemblyName(name)
             .RemoveReferences(The_compiler.Empty.References.Where(one => Path.GetFileNameWithoutExtension(one.Display) == name))
             .AddSyntaxTrees(files.AsParallel().Select(file => CSharpSyntaxTree.ParseText(file.Value, path: file.Key)))
             .AddSyntaxTrees(CSharpSyntaxTree.ParseText(string.Concat(Usings.Concat(usings).Select(one => $"global using {one};"))));
     }
+
+    private static IEnumerable<string> UsingsOf(string projectFile) =>
+        XDocument.Load(projectFile).Descendants("Using").Select(one => one.Attribute("Include")?.Value).OfType<string>();
 
     private static IEnumerable<TextSpan> Find(List<string> fragments, string source)
     {
