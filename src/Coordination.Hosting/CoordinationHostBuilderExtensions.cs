@@ -45,11 +45,13 @@ public static class CoordinationHostBuilderExtensions
             services.AddStrictChecks();
         }
 
-        services.AddHostedService(provider => ActivatorUtilities.CreateInstance<RoleStart>(provider, options));
+        services.AddHostedService(provider => ActivatorUtilities.CreateInstance<RoleStart>(provider, options, settings.IsTeam));
         if (options.Role == CoordinationRole.Client)
         {
             services.AddCoordinationClient(options.Database!, store => store.PasswordFile = settings.DatabasePasswordFile);
             services.AddSingleton(new StoreOfBuilder());
+            // The program may map health checks for its other roles.
+            services.AddHealthChecks();
         }
         else
         {

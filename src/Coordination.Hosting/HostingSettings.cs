@@ -133,7 +133,9 @@ internal sealed class HostingSettings
                 configuration,
                 name =>
                     name is "coordinationdatabase" or "coordinationbroker"
-                    || name.StartsWith("connectionstringscoordination", StringComparison.Ordinal),
+                    || name.StartsWith("connectionstringscoordination", StringComparison.Ordinal)
+                    || Client.Nearest.Distance(name, "connectionstringscoordinationdatabase") <= 2
+                    || Client.Nearest.Distance(name, "connectionstringscoordinationbroker") <= 2,
                 $"{database.Name} or {broker.Name}",
                 except: [.. database.Names, .. broker.Names]
             )

@@ -9,6 +9,7 @@ namespace Coordination.Hosting;
 /// <summary>Logs the process's role, and holds back the start of all services until the server's tables are up to date.</summary>
 internal sealed partial class RoleStart(
     CoordinationOptions options,
+    bool isTeam,
     StoreDatabase database,
     SchemaMigrator migrator,
     TeamStore teams,
@@ -41,7 +42,14 @@ internal sealed partial class RoleStart(
                 (reported, reportedAt) = (obstacle, time.GetTimestamp());
             }
 
-            await Task.Delay(Pause, time, cancellationToken);
+            await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (cancellationToken.IsCancellationRequested)
+            {
+                throw new OperationCanceledException(
+                    $"The program was stopped while Coordination was waiting for the {database.Name}: {obstacle}.",
+                    cancellationToken
+                );
+            }
         }
     }
 
@@ -79,7 +87,23 @@ internal sealed partial class RoleStart(
         }
         catch (Exception error) when (Outage.Is(error) || (error.InnerException is DbException inner && Outage.Is(inner)))
         {
-            return $"it does not answer ({error.GetBaseException().Message})";
+            var outage = $"it does not answer ({error.GetBaseException().Message})";
+            if (options is { HostsRuns: true, Migrate: true })
+            {
+                return outage;
+            }
+
+            // A process that has nothing to migrate recovers by itself, and must answer its liveness probe meanwhile.
+            Waiting(logger, database.Name, outage);
+            return null;
+        }
+        catch (DbException error) when (isTeam && error.SqlState == DatabaseSetup.NotAllowed)
+        {
+            throw new InvalidOperationException(
+                "A team's login may not read all tables that this program has registered. The monitor and the operators' clients need the host's "
+                    + "database user, so add them only to a program that has it. Without them, run `coordination migrate` to renew the team's rights.",
+                error
+            );
         }
         catch (DbException error) when (migrates && error.SqlState == DatabaseSetup.NotAllowed)
         {

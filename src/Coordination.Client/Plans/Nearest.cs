@@ -17,7 +17,7 @@ internal static class Nearest
     }
 
     // Levenshtein with one row.
-    private static int Distance(string a, string b)
+    public static int Distance(string a, string b)
     {
         var row = Enumerable.Range(0, b.Length + 1).ToArray();
         for (var i = 1; i <= a.Length; i++)

@@ -27,6 +27,7 @@ public sealed class A_configuration_that_is_wrong
         "does not read ConnectionStrings:coordination_database. Rename it to",
         "ConnectionStrings:coordination_database=Password=secret"
     )]
+    [InlineData("does not read ConnectionStrings:cordination-broker.", "ConnectionStrings:cordination-broker=secret")]
     [InlineData("does not read ConnectionStrings:coordination-db.", "ConnectionStrings:coordination-db=Password=secret")]
     [InlineData(
         "does not read COORDINATION_BROKER. Rename it to ConnectionStrings:coordination-broker",

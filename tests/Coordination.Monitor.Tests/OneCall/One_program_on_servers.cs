@@ -1,6 +1,7 @@
 using Coordination.Persistence;
 using Coordination.Testing;
 using Coordination.Workers;
+using Microsoft.AspNetCore.Builder;
 using Npgsql;
 
 namespace Coordination.Monitor.Tests.OneCall;
@@ -60,6 +61,18 @@ public sealed class One_program_on_servers
         await using var client = new Application($"Coordination:Database={absent}", "Coordination:Role=Client").WithGreeter();
 
         (await Should.ThrowAsync<InvalidOperationException>(client.StartAsync)).Message.ShouldContain("a database that does not exist");
+    }
+
+    [Fact]
+    public async Task Starts_and_serves_its_health_checks_as_a_client_while_the_database_is_unavailable()
+    {
+        var database = $"Coordination:Database=Host=127.0.0.1;Port={FreePort.Next()};Username=shop";
+        await using var client = new Application(database, "Coordination:Role=Client").WithGreeter();
+        client.App.MapHealthChecks("/health/live");
+
+        await client.StartAsync();
+
+        client.Log.ShouldContain(line => line.Contains("it does not answer", StringComparison.Ordinal));
     }
 
     private static Task WaitsAsync(Application application, string remedy) =>
