@@ -3,15 +3,33 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.AI;
 using OpenAI;
+using TicketTriage.Running;
 
 namespace Research;
 
 internal static class Models
 {
+    private const string DefaultModel = "gpt-4.1";
+
+    /// <summary>Returns what is wrong with the key, the address or a model. The default fallback may be missing at the endpoint.</summary>
+    public static async Task<string?> FindFaultAsync(IConfiguration settings)
+    {
+        if (settings["endpoint"] is not { } url)
+            return null;
+        if (!Uri.TryCreate(url, UriKind.Absolute, out var endpoint) || endpoint.Scheme is not ("http" or "https"))
+            return "--endpoint must be a URI such as http://localhost:11434/v1.";
+        var key = settings["OPENAI_API_KEY"] is { Length: > 0 } secret ? secret : null;
+        return await CheckAsync("--model", settings["model"] ?? DefaultModel)
+            ?? (settings["fallback"] is { } fallback ? await CheckAsync("--fallback", fallback) : null);
+
+        Task<string?> CheckAsync(string option, string model) =>
+            new ModelCheck(endpoint, key, ("--endpoint", option, "$OPENAI_API_KEY")).FindFaultAsync(model, CancellationToken.None);
+    }
+
     /// <summary>Adds a model with its fallback: at an OpenAI-compatible endpoint, or scripted if none is set.</summary>
     public static void AddModels(this IServiceCollection services, IConfiguration settings)
     {
-        services.AddSingleton(Create(settings["model"] ?? "gpt-4.1").Or(Create(settings["fallback"] ?? "gpt-4.1-mini")));
+        services.AddSingleton(Create(settings["model"] ?? DefaultModel).Or(Create(settings["fallback"] ?? "gpt-4.1-mini")));
 
         IChatClient Create(string name)
         {

@@ -2,6 +2,12 @@ using Research;
 
 var builder = WebApplication.CreateBuilder(args);
 var settings = builder.Configuration;
+if (await Models.FindFaultAsync(settings) is { } fault)
+{
+    await Console.Error.WriteLineAsync(fault);
+    return 2;
+}
+
 builder.WebHost.UseUrls(settings["urls"] ?? "http://localhost:5080");
 builder.Logging.SetMinimumLevel(LogLevel.Warning).AddFilter("Microsoft.Hosting", LogLevel.Information);
 
@@ -52,3 +58,4 @@ app.MapPost("/runs/{run}/answers", (Guid run, Answer answer) => runs.AnswerAsync
 app.MapPost("/runs/{run}/corrections", (Guid run, Note correction) => runs.SendAsync(run, "correction", correction));
 
 await app.RunAsync();
+return 0;

@@ -20,6 +20,12 @@ static async Task<int> RunAsync(SampleOptions options, CancellationToken stop)
     try
     {
         var tickets = options is { Submits: true, Runaway: false, Dining: false } ? await ReadAsync(options, stop) : null;
+        if (options is { AsksModel: true, Chat: { } chat } && await FindFaultAsync(chat, stop) is { } fault)
+        {
+            await Console.Error.WriteLineAsync(fault);
+            return 2;
+        }
+
         await Servers.WaitAsync(options, stop);
         using var host = Composition.Build(options);
         await PrepareTablesAsync(host.Services.GetRequiredService<SchemaMigrator>(), options, stop);
@@ -40,6 +46,14 @@ static async Task<int> RunAsync(SampleOptions options, CancellationToken stop)
     }
 }
 
+// Without this check, the agents would fall back to their rules for every ticket, and pay refunds that no model has read.
+static Task<string?> FindFaultAsync(ChatSettings chat, CancellationToken stop) =>
+    new ModelCheck(chat.Endpoint, chat.ApiKey, ("--chat-endpoint", "--chat-model", $"${CommandLine.ChatKeyVariable}"))
+    {
+        Temperature = 0,
+        Pauses = [.. Enumerable.Range(1, 15).Select(seconds => TimeSpan.FromSeconds(seconds))],
+    }.FindFaultAsync(chat.Model, stop);
+
 static async Task StartAsync(IHost host, SampleOptions options, CancellationToken stop)
 {
     try
@@ -54,10 +68,7 @@ static async Task StartAsync(IHost host, SampleOptions options, CancellationToke
         );
     }
 
-    if (
-        options is { HostsAgents: true, RefundBallot: false, Dining: false, Chat: null }
-        && options.Agents.Intersect(Fleet.ModelAgentTypes).Any()
-    )
+    if (options is { AsksModel: true, Chat: null })
     {
         Console.WriteLine(
             $"The agents ask {ScriptedModel.Name}: a built-in script, not an LLM, with illustrative prices."
@@ -130,7 +141,7 @@ static async Task<int> SubmitAsync(IHost host, SampleOptions options, IReadOnlyL
         Console.WriteLine($"Stopped with {watch.Ended} of {tickets.Count} runs ended. Run the same command again to resume.");
     }
 
-    var usage = await ModelUsage.DescribeAsync(
+    var (usage, refusal) = await ModelUsage.DescribeAsync(
         host.Services.GetRequiredService<IUnitOfWorkFactory>(),
         [.. tickets.Select(ticket => RunIds.Of(ticket.Id))]
     );
@@ -150,13 +161,21 @@ static async Task<int> SubmitAsync(IHost host, SampleOptions options, IReadOnlyL
     AnsiConsole.Profile.Width = live ? AnsiConsole.Profile.Width : 120;
     AnsiConsole.Write(Report.Of(runs, audit));
     Console.WriteLine(string.Join(Environment.NewLine, usage));
+    if (refusal is not null)
+    {
+        await Console.Error.WriteLineAsync(
+            $"The provider refused the key, the account or the model, so the rules decided instead: {refusal} "
+                + $"Check ${CommandLine.ChatKeyVariable} and --chat-model. Finished tickets are not read again."
+        );
+    }
+
     Console.WriteLine(summary.ToLine());
     if (options.Monitor)
     {
         await ShowAsync(host, stop);
     }
 
-    return watch.Ended == tickets.Count && summary.DuplicateEffects == 0 ? 0 : 1;
+    return watch.Ended == tickets.Count && summary.DuplicateEffects == 0 && refusal is null ? 0 : 1;
 
     async Task SubmitAndWaitAsync()
     {

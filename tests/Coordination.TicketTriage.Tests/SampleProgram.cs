@@ -9,6 +9,17 @@ internal static class SampleProgram
     /// <summary>Returns the lines that the program has printed.</summary>
     public static async Task<string[]> RunAsync(string folder, string[] arguments)
     {
+        var (exitCode, output, errors) = await RunToExitAsync(folder, arguments);
+        exitCode.ShouldBe(0, output + errors);
+        return output.Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
+    }
+
+    public static async Task<(int ExitCode, string Output, string Errors)> RunToExitAsync(
+        string folder,
+        string[] arguments,
+        string? key = null
+    )
+    {
         var program = Path.Combine(AppContext.BaseDirectory, "TicketTriage.dll");
         var start = new ProcessStartInfo("dotnet", [program, "--data", folder, .. arguments])
         {
@@ -21,13 +32,17 @@ internal static class SampleProgram
             start.Environment.Remove(name);
         }
 
+        if (key is not null)
+        {
+            start.Environment["Chat__ApiKey"] = key;
+        }
+
         using var process = Process.Start(start)!;
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(3));
         await using var kill = deadline.Token.Register(() => process.Kill());
         var output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
         await process.WaitForExitAsync();
-        process.ExitCode.ShouldBe(0, string.Concat(output));
-        return output[0].Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
+        return (process.ExitCode, output[0], output[1]);
     }
 
     /// <summary>Returns the number that a query finds in the program's database.</summary>

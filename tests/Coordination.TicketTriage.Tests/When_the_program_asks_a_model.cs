@@ -9,6 +9,7 @@ namespace Coordination.TicketTriage.Tests;
 [Trait("tier", "ci")]
 public sealed class When_the_program_asks_a_model : IDisposable
 {
+    private const string Check = "Readiness";
     private const string ShippedSummary =
         """summary {"submitted":255,"completed":242,"failed":13,"compensated":8,"effects":102,"duplicateEffects":0}""";
 
@@ -25,8 +26,8 @@ public sealed class When_the_program_asks_a_model : IDisposable
 
         provider.Refusals.ShouldBeEmpty();
         provider.ScriptErrors.ShouldBeEmpty();
-        // Triage and mood take one turn and fraud takes two, so there was neither a retry nor a repair prompt.
-        provider.Requests.Count.ShouldBe(255 * 4);
+        // After the check at the start, triage and mood take one turn and fraud takes two, so there was neither a retry nor a repair prompt.
+        provider.Requests.Count.ShouldBe(1 + (255 * 4));
         provider.Requests.Count(request => request.ToolCalls is [{ Name: FraudAgent.HistoryTool }]).ShouldBe(255);
         output[^3..]
             .ShouldBe([
@@ -55,17 +56,19 @@ public sealed class When_the_program_asks_a_model : IDisposable
         first[^2].ShouldBe("Fallbacks to the rules: 1 of 3 tickets got no usable answer from the model (mood with QUALITY_REJECTED: 1).");
         first[^1].ShouldStartWith("""summary {"submitted":3,"completed":3,""");
         second[^3..].ShouldBe(first[^3..]);
-        provider.Requests.Count.ShouldBe(requests);
+        provider.Requests.Skip(requests).ShouldHaveSingleItem().ResponseSchemaName.ShouldBe(Check);
     }
 
     [Fact]
     public async Task The_providers_error_is_printed_beside_the_fallbacks()
     {
-        await using var provider = ScriptedProvider.Start(_ => Reply.Error(ProviderError.ModelNotFound));
+        await using var provider = ScriptedProvider.Start(request =>
+            request.ResponseSchemaName == Check ? Answer(request) : Reply.Error(ProviderError.ContextTooLong)
+        );
 
         var output = await RunAsync([.. Endpoint(provider), .. await FirstTicketsAsync(1)]);
 
-        output[^3].ShouldMatch(@"^Failed model calls \(3\): .*model_not_found");
+        output[^3].ShouldMatch(@"^Failed model calls \(3\): .*context_length_exceeded");
         output[^2].ShouldStartWith("Fallbacks to the rules: 1 of 1 tickets");
     }
 
@@ -88,6 +91,11 @@ public sealed class When_the_program_asks_a_model : IDisposable
 
     private static Reply Answer(ModelRequest request)
     {
+        if (request.ResponseSchemaName == Check)
+        {
+            return Say(new { ready = true });
+        }
+
         var text = JsonSerializer.Deserialize<TicketText>(request.UserTexts[0], Json)!;
         return (request.ResponseSchemaName, request.ToolCalls) switch
         {

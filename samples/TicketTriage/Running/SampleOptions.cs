@@ -69,6 +69,7 @@ public sealed record SampleOptions
     public bool Submits => Role is Role.All or Role.Submit;
     public bool HostsRuns => Role is Role.All or Role.Host;
     public bool HostsAgents => Role is Role.All or Role.Worker;
+    public bool AsksModel => HostsAgents && !RefundBallot && !Dining && Agents.Intersect(Fleet.ModelAgentTypes).Any();
 }
 
 /// <summary>An OpenAI-compatible chat endpoint.</summary>
