@@ -10,6 +10,8 @@ namespace TicketTriage.Running;
 /// Finds a wrong key, address or model before any agent starts. It asks for a short typed answer, because a list of models
 /// proves little: llama.cpp shows it without a key, and a gateway's is incomplete. The sample Research compiles this file too.
 /// </summary>
+/// <param name="endpoint">An OpenAI-compatible endpoint.</param>
+/// <param name="key">Null if the user has set none.</param>
 /// <param name="settings">The names by which the user sets the address, the model and the key.</param>
 internal sealed class ModelCheck(Uri endpoint, string? key, (string Endpoint, string Model, string Key) settings)
 {
