@@ -40,6 +40,7 @@ internal static class CoordinationCommand
         root.Add(PricesCommand.Build(terminal));
         root.Add(SpendCommand.Build(terminal));
         root.Add(BackendsCommand.Build(terminal));
+        root.Add(Models.ModelsCommand.Build(terminal));
         root.Add(LocksCommand.Build(terminal));
         root.Add(RecordsCommand.Build(terminal));
         root.Add(ErasuresCommand.Build(terminal));
