@@ -65,6 +65,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
             ContinuesFrom = [.. agent.Options.ContinuesFrom],
             Policy = ReplayPolicies.For(agent.Options.StrictReplay),
             KeepModelAnswers = agent.Options.KeepModelAnswers,
+            ResponseFormatWithTools = agent.Options.ResponseFormatWithTools,
             LoadStepJournal = compensated?.CleanUp is null
                 ? null
                 : _ =>

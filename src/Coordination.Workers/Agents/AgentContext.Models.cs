@@ -120,7 +120,8 @@ public abstract partial class AgentContext
 
     /// <summary>
     /// Asks a model for a typed value. The response is validated against the type's JSON schema, the data annotations of every object in it and
-    /// <paramref name="check"/>. If it is rejected, the model is told why and asked once more.
+    /// <paramref name="check"/>. If it is rejected, the model is told why and asked once more. A turn that offers tools has the schema in its prompt
+    /// instead of a response format.
     /// </summary>
     /// <param name="client">The provider's client; or a <see cref="ToolLoop"/>, which keeps its own price.</param>
     /// <param name="messages">The prompt.</param>
@@ -137,6 +138,6 @@ public abstract partial class AgentContext
     )
     {
         Session.Policy.Prompting(messages);
-        return ModelQuestion.AskAsync(Session, Model(client, price), messages, options, check, CancellationToken.None);
+        return new ModelQuestion<T>(Session, Model(client, price), options, check).AskAsync(messages);
     }
 }

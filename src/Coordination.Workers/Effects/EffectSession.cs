@@ -11,6 +11,7 @@ internal sealed partial class EffectSession
     private static readonly TimeSpan ModelTimeout = TimeSpan.FromMinutes(10);
 
     private readonly SessionSettings settings;
+    private TypedAnswerForm? typedAnswers;
     private readonly StepJournal journal;
     private readonly EffectLedger ledger;
     private readonly EffectCalls calls;
@@ -61,6 +62,8 @@ internal sealed partial class EffectSession
 
     /// <summary>Whether the agent can take only one call that needs approval from an answer, as those of a hosted workflow do.</summary>
     public bool TakesOneApproval { get; set; }
+
+    public TypedAnswerForm TypedAnswers => typedAnswers ??= TypedAnswerForms.Of(this);
 
     public Guid RunId => settings.Command.RunId;
 

@@ -45,6 +45,9 @@ internal sealed record SessionSettings
     /// <inheritdoc cref="AgentOptions.KeepModelAnswers"/>
     public bool KeepModelAnswers { get; init; }
 
+    /// <inheritdoc cref="AgentOptions.ResponseFormatWithTools"/>
+    public bool ResponseFormatWithTools { get; init; }
+
     /// <summary>Whether <see cref="EffectSession.WarnOrRefuse"/> refuses.</summary>
     public bool StrictChecks { get; init; }
 

@@ -73,6 +73,7 @@ internal sealed class EffectSessions(
                 HalfOfTimeout = claim.ClaimedAt + TimeSpan.FromMilliseconds(claim.Command.TimeoutMs / 2),
                 Policy = ReplayPolicies.For(attempt.Agent.Options.StrictReplay),
                 KeepModelAnswers = attempt.Agent.Options.KeepModelAnswers,
+                ResponseFormatWithTools = attempt.Agent.Options.ResponseFormatWithTools,
                 StrictChecks = strictChecks is not null,
                 Replay = () => ReplayOf(attempt),
                 Stop = attempt.Stopped,

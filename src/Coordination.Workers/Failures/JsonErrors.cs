@@ -5,6 +5,8 @@ namespace Coordination.Workers;
 /// <summary>Describes a JSON error without the serializer's message, which names .NET types and may repeat content.</summary>
 internal static class JsonErrors
 {
+    public const string Misfit = "the value does not fit the contract";
+
     public static string Describe(JsonException fault, Type expected)
     {
         var text = fault.Message;
@@ -28,7 +30,7 @@ internal static class JsonErrors
             return "a member occurs twice.";
         }
 
-        return $"the value does not fit the contract ({expected.Name}).";
+        return $"{Misfit} ({expected.Name}).";
     }
 
     // "... was missing required properties including: 'orderId', 'amountCents'."

@@ -5,7 +5,11 @@ namespace Coordination.Workers;
 /// <summary>Why an answer is rejected.</summary>
 /// <param name="Problem">For the model and for people to read.</param>
 /// <param name="ProviderCode">Set if the provider reports an incomplete answer, which a repair prompt would not change.</param>
-internal sealed record Rejection(string Problem, string? ProviderCode = null);
+internal sealed record Rejection(string Problem, string? ProviderCode = null)
+{
+    /// <summary>Whether the model was told of this problem already, so that it gets no repair prompt.</summary>
+    public bool IsRepeated { get; init; }
+}
 
 /// <summary>
 /// Asks until an answer passes its check. Each model of a chain gets one repair prompt, and then the next one is asked. The journaled client learns from
@@ -22,6 +26,9 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
 
     /// <summary>The first model that may still answer, and why those before it may not.</summary>
     public (int Index, string? Cause) From { get; private set; }
+
+    /// <summary>Chooses between tools and the response format; null if every turn has the agent's options.</summary>
+    public TypedTurns? Turns { get; init; }
 
     /// <summary>The check that waits for this client's answer; null if there is none. A call inside a tool is no part of it.</summary>
     public static AnswerCheck? Current(JournaledChatClient caller) => Ambient.Value is { } check && check.Covers(caller) ? check : null;
@@ -65,20 +72,16 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
 
                 // The next model sees the tool calls that were made, and none of the rejected answers.
                 progress.AddRange(response.Messages.Reverse().SkipWhile(message => message.Role != ChatRole.Tool).Reverse());
-                if (repaired != answeredBy.Index && rejection.ProviderCode is null)
+                if (repaired != answeredBy.Index && rejection is { ProviderCode: null, IsRepeated: false })
                 {
                     repaired = answeredBy.Index;
-                    prompt =
-                    [
-                        .. prompt,
-                        .. response.Messages,
-                        new ChatMessage(ChatRole.User, $"This answer was refused: {rejection.Problem} {repair}"),
-                    ];
+                    prompt = [.. prompt, .. response.Messages, RepairPrompt(rejection.Problem, repair)];
                 }
                 else if (answeredBy.HasNext)
                 {
                     From = (answeredBy.Index + 1, From.Cause ?? $"Its answer was rejected: {rejection.Problem}");
                     prompt = [.. original.Take(count), .. progress];
+                    Turns?.EnforcesFormat = false;
                 }
                 else
                 {
@@ -95,6 +98,9 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
             ReportTo(null);
         }
     }
+
+    public static ChatMessage RepairPrompt(string problem, string repair) =>
+        new(ChatRole.User, $"This answer was refused: {problem} {repair}");
 
     /// <summary>Returns why the provider's response is incomplete; null if the provider reports no problem.</summary>
     public static Rejection? Incomplete(ChatResponse response)

@@ -120,9 +120,12 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
             session.Suspension.ThrowIfRaised();
             session.Swallowed.ThrowIfToldIn(asked);
             session.Models.ThrowIfWasteful();
-            var tries = new ModelTries(session, InnerClient, asked, options, ModelRoute.Of(InnerClient, options, price))
+            var check = AnswerCheck.Current(this);
+            var turn = check?.Turns?.Next(options) ?? options;
+            var tries = new ModelTries(session, InnerClient, asked, turn, ModelRoute.Of(InnerClient, options, price))
             {
-                Check = AnswerCheck.Current(this),
+                AgentOptions = options,
+                Check = check,
                 Stream = stream,
             };
             return tries.CallAsync(answerType, cancellationToken);

@@ -4,56 +4,100 @@ using Microsoft.Extensions.AI;
 namespace Coordination.Workers;
 
 /// <summary>Asks a model for a typed value, and validates the response with the schema, the data annotations and the agent's checks.</summary>
-internal static class ModelQuestion
+internal sealed class ModelQuestion<T>
 {
     private const string NotJson = "It is not JSON.";
 
-    public static async Task<T> AskAsync<T>(
-        EffectSession session,
-        IChatClient client,
-        IList<ChatMessage> messages,
-        ChatOptions? options,
-        Func<T, string?>? check,
-        CancellationToken cancellationToken
-    )
-    {
-        options = options?.Clone() ?? new ChatOptions();
-        options.ResponseFormat = StructuredOutput<T>.Format;
-        var below = client.GetService<JournaledChatClient>();
-        var value = default(T);
-        await new AnswerCheck(session, below, options).AskAsync(
-            messages,
-            JudgeAsync,
-            "Answer again, with nothing but JSON of the given schema."
-        );
-        return value!;
+    private readonly EffectSession session;
+    private readonly IChatClient client;
+    private readonly JournaledChatClient? below;
+    private readonly ChatOptions options;
+    private readonly Func<T, string?>? check;
+    private readonly TypedTurns? turns;
+    private T? value;
 
-        async Task<(ChatResponse, bool, Rejection?)> JudgeAsync(IList<ChatMessage> prompt)
-        {
-            var (response, isLegacy) = client is JournaledChatClient journaled
-                ? await journaled.CallAsync(prompt, options, typeof(T), cancellationToken)
-                : (await client.GetResponseAsync(prompt, options, cancellationToken), false);
-            // An earlier release may have acted on its verdict, so its answers are judged by its rules.
-            var (json, rules) = isLegacy
-                ? (Parse(response.Text), ReadRules.Legacy)
-                : (StructuredOutput<T>.ValueIn(response), ReadRules.WholeGraph);
-            var problem = Read(json, rules, check, out value) ?? below?.ProblemOf(response);
-            return (
-                response,
-                true,
-                problem is null ? null : (isLegacy ? null : AnswerCheck.Incomplete(response)) ?? new Rejection(problem)
-            );
-        }
+    public ModelQuestion(EffectSession session, IChatClient client, ChatOptions? options, Func<T, string?>? check)
+    {
+        (this.session, this.client, this.check, below) = (session, client, check, client.GetService<JournaledChatClient>());
+        this.options = options?.Clone() ?? new ChatOptions();
+        this.options.ResponseFormat = StructuredOutput<T>.Format;
+        turns = session.TypedAnswers == TypedAnswerForm.Prompt ? new(StructuredOutput<T>.Format, StructuredOutput<T>.Schema) : null;
     }
 
-    private static string? Read<T>(JsonElement? json, ReadRules rules, Func<T, string?>? check, out T? value)
+    private bool IsFrozen => session.TypedAnswers == TypedAnswerForm.Frozen;
+
+    /// <summary>A model sees no response format on many servers, and some adapters drop the schema's constraints.</summary>
+    private string Repair =>
+        IsFrozen
+            ? "Answer again, with nothing but JSON of the given schema."
+            : $"Answer again, with nothing but JSON of this schema: {StructuredOutput<T>.Schema}";
+
+    public async Task<T> AskAsync(IList<ChatMessage> messages)
+    {
+        await new AnswerCheck(session, below, options) { Turns = turns }.AskAsync(messages, JudgeAsync, Repair);
+        return value!;
+    }
+
+    private async Task<(ChatResponse, bool, Rejection?)> JudgeAsync(IList<ChatMessage> prompt)
+    {
+        var (response, isLegacy) = await CallAsync(prompt);
+        var json = JsonIn(response, isLegacy);
+        if (json is null && turns is { LackedFormat: true } && AnswerCheck.Incomplete(response) is null)
+        {
+            // Prose after the tool calls is no wrong value, so it does not use up the repair, and the backend's circuit breaker does not count it.
+            turns.EnforcesFormat = true;
+            List<ChatMessage> earlier = [.. response.Messages, AnswerCheck.RepairPrompt(NotJson, Repair)];
+            (response, _) = await CallAsync([.. prompt, .. earlier]);
+            json = JsonIn(response, isLegacy: false);
+            return Verdict(response, json, isLegacy: false, earlier);
+        }
+
+        return Verdict(response, json, isLegacy, earlier: []);
+    }
+
+    private (ChatResponse, bool, Rejection?) Verdict(ChatResponse response, JsonElement? json, bool isLegacy, List<ChatMessage> earlier)
+    {
+        var misfit = json is null ? NotJson : Read(json.Value, isLegacy);
+        turns?.EnforcesFormat = misfit is not null;
+        var problem = misfit ?? (check?.Invoke(value!) is { } refused ? Text.Bounded(refused, 500) : below?.ProblemOf(response));
+        var rejection = problem is null
+            ? null
+            : (isLegacy ? null : AnswerCheck.Incomplete(response))
+                ?? new Rejection(problem) { IsRepeated = json is null && earlier.Count > 0 };
+        response.Messages = [.. earlier, .. response.Messages];
+        return (response, true, rejection);
+    }
+
+    private async Task<(ChatResponse Response, bool IsLegacy)> CallAsync(IList<ChatMessage> prompt) =>
+        client is JournaledChatClient journaled
+            ? await journaled.CallAsync(prompt, options, typeof(T), CancellationToken.None)
+            : (await client.GetResponseAsync(prompt, options, CancellationToken.None), false);
+
+    /// <summary>An earlier release may have acted on its verdict, so its answers are judged by its rules.</summary>
+    private JsonElement? JsonIn(ChatResponse response, bool isLegacy)
+    {
+        var last = response.Messages.LastOrDefault()?.Text ?? "";
+        return isLegacy ? Parse(response.Text) : StructuredOutput<T>.ValueIn(IsFrozen ? last : WithoutFence(last));
+    }
+
+    private string? Read(JsonElement json, bool isLegacy)
     {
         value = default;
-        return json is null ? NotJson
-            : !AgentValue.TryRead(json.Value, "answer", rules, out value, out var problem) ? problem!.Message
-            : check?.Invoke(value!) is { } refused ? Text.Bounded(refused, 500)
-            : null;
+        if (!IsFrozen && json.ValueKind == JsonValueKind.Null && Nullable.GetUnderlyingType(typeof(T)) is not null)
+        {
+            return null;
+        }
+
+        return AgentValue.TryRead(json, "answer", isLegacy ? ReadRules.Legacy : ReadRules.WholeGraph, out value, out var problem) ? null
+            : IsFrozen ? problem!.Message
+            : ExpectedFormats.NamedIn(problem!.Message, StructuredOutput<T>.ValueSchema);
     }
+
+    /// <summary>A model without a response format often puts its JSON into a Markdown code block.</summary>
+    private static string WithoutFence(string text) =>
+        text.Trim() is ['`', '`', '`', .. var block, '`', '`', '`'] && block.IndexOf('\n', StringComparison.Ordinal) is >= 0 and var start
+            ? block[start..]
+            : text;
 
     private static JsonElement? Parse(string text)
     {

@@ -19,6 +19,9 @@ internal sealed class ModelTries(
     /// <summary>The additional property of a recorded answer whose model has not seen all the earlier messages.</summary>
     private const string LostMessages = "coordination:lostMessages";
 
+    /// <summary>The options that the agent has passed. Those of a turn of a typed answer differ from them.</summary>
+    public required ChatOptions? AgentOptions { get; init; }
+
     /// <summary>The check that will judge the answer, if any.</summary>
     public AnswerCheck? Check { get; init; }
 
@@ -140,7 +143,7 @@ internal sealed class ModelTries(
         session.ModelKeys.Release(key, route.To);
         if (error is EffectFailure failure)
         {
-            session.Models.Unanswered(PromptHasher.Of(session).SubjectOf(prompt, options), failure);
+            session.Models.Unanswered(PromptHasher.Of(session).SubjectOf(prompt, AgentOptions), failure);
         }
     }
 
@@ -256,7 +259,7 @@ internal sealed class ModelTries(
             ProviderAnswer.KeepOneApproval(response, tools);
         }
 
-        if (options?.ResponseFormat is ChatResponseFormatJson && Stream is null)
+        if (AgentOptions?.ResponseFormat is ChatResponseFormatJson && Stream is null)
         {
             response.Messages.SelectMany(message => message.Contents).OfType<TextContent>().ToList().ForEach(BadCharacters.ReplaceEscapes);
         }
@@ -293,7 +296,11 @@ internal sealed class ModelTries(
                 return streamed;
             }
 
-            var response = await inner.GetResponseAsync(sent, sentOptions, token);
+            var response = await (
+                options?.ResponseFormat is null && AgentOptions?.ResponseFormat is not null
+                    ? TypedTurns.SendAsync(inner, route, sent, sentOptions!, AgentOptions, token)
+                    : inner.GetResponseAsync(sent, sentOptions, token)
+            );
             answer = ProviderAnswer.Of(response, response.RawRepresentation is { } raw ? [raw] : [], scope.Key, scope.LastResponse);
         }
         catch (Exception error)
@@ -364,9 +371,10 @@ internal sealed class ModelTries(
     }
 
     /// <summary>Builds the intent's arguments. <see cref="PromptWriter"/> adds the prompt.</summary>
-    private static byte[] ArgumentsOf(ModelRoute route, string? cause)
+    private byte[] ArgumentsOf(ModelRoute route, string? cause)
     {
         var args = route.To.ToJson();
+        TypedAnswerForms.AddTo(args, session.TypedAnswers);
         if (route.Index > 0)
         {
             args[Cause] = Text.Bounded(cause ?? "", 300);

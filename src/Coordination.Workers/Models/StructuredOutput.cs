@@ -19,21 +19,25 @@ internal static class StructuredOutput<T>
 #pragma warning disable CA1000, MA0018 // The type is the cache of the format.
     public static ChatResponseFormatJson Format => Built.Value.Format;
 
-    /// <summary>The JSON of the value in an answer; null if the answer's last message does not begin with JSON.</summary>
-    public static JsonElement? ValueIn(ChatResponse response)
+    /// <summary>The format's schema for a prompt: compact, and with its descriptions unescaped.</summary>
+    public static string Schema => field ??= JsonSerializer.Serialize(Format.Schema, ChatJson.Readable);
+
+    /// <summary>The schema without the wrapper.</summary>
+    public static JsonElement ValueSchema =>
+        Built.Value.IsWrapped ? Format.Schema!.Value.GetProperty("properties").GetProperty(Wrapper) : Format.Schema!.Value;
+
+    /// <summary>The JSON of the value in an answer's last message; null if that does not begin with JSON.</summary>
+    public static JsonElement? ValueIn(string text)
     {
         try
         {
             // Some models repeat the object.
-            var reader = new Utf8JsonReader(
-                Encoding.UTF8.GetBytes(response.Messages.LastOrDefault()?.Text ?? ""),
-                new() { AllowMultipleValues = true }
-            );
+            var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(text), new() { AllowMultipleValues = true });
             var json = JsonElement.ParseValue(ref reader);
             // A provider that ignores the format may answer with the bare value.
             return Built.Value.IsWrapped && json.ValueKind == JsonValueKind.Object && json.TryGetProperty(Wrapper, out var data) ? data
                 : json.ValueKind == JsonValueKind.Object ? json
-                : JsonSerializer.Deserialize<JsonElement>(response.Messages[^1].Text);
+                : JsonSerializer.Deserialize<JsonElement>(text);
         }
         catch (JsonException)
         {

@@ -14,6 +14,8 @@ internal static class BadCharacters
 {
     private const int EscapeLength = 6;
 
+    public static ReadOnlySpan<byte> Escape => @"\uFFFD"u8;
+
     public static string Replace(string text) => text.Replace('\0', '\uFFFD');
 
     public static JsonElement Replace(JsonElement json, bool keepsNul = false)
@@ -51,6 +53,21 @@ internal static class BadCharacters
         }
     }
 
+    /// <summary>Whether the call's arguments have half a surrogate pair, or the replacement of one.</summary>
+    /// <param name="call">As the SDK has returned it.</param>
+    /// <param name="http">The response, in which halves were replaced before the SDK read it.</param>
+    public static bool HasHalfPair(FunctionCallContent call, ResponseTail? http) =>
+        call.Arguments?.Any(argument =>
+            argument.Value switch
+            {
+                JsonElement { ValueKind: not JsonValueKind.Undefined } json => !Equals(json, Replace(json, keepsNul: true))
+                    || (http is { HadHalfPair: true } && HasReplacement(json.GetRawText())),
+                string text => http is { HadHalfPair: true } && HasReplacement(text),
+                _ => false,
+            }
+        )
+            is true;
+
     /// <summary>Changes a text that is JSON in place.</summary>
     public static void ReplaceEscapes(TextContent json)
     {
@@ -86,7 +103,7 @@ internal static class BadCharacters
             {
                 if (char.IsSurrogate(unit) || (unit == '\0' && !keepsNul))
                 {
-                    @"\uFFFD"u8.CopyTo(rest);
+                    Escape.CopyTo(rest);
                 }
 
                 at += EscapeLength;
@@ -95,6 +112,9 @@ internal static class BadCharacters
 
         return json.Length;
     }
+
+    private static bool HasReplacement(string text) =>
+        text.Contains('\uFFFD', StringComparison.Ordinal) || text.Contains(@"\uFFFD", StringComparison.OrdinalIgnoreCase);
 
     private static char? EscapedAt(ReadOnlySpan<byte> json) =>
         json.Length >= EscapeLength

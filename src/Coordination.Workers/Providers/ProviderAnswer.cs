@@ -32,6 +32,7 @@ internal sealed record ProviderAnswer(ChatResponse Response, ModelUsage? Usage, 
         }
 
         var contents = response.Messages.SelectMany(message => message.Contents).ToList();
+        MarkUnparsed(contents, response.FinishReason, http);
         contents.ForEach(BadCharacters.Replace);
         var isEmpty = !contents.Exists(IsSubstantial);
         var failure =
@@ -42,7 +43,6 @@ internal sealed record ProviderAnswer(ChatResponse Response, ModelUsage? Usage, 
                     ? ProviderErrors.Reported("empty_response", message: null)
                     : null
             );
-        MarkUnparsed(contents, response.FinishReason);
         IdentifyCalls(response, key);
         return new(
             response,
@@ -109,13 +109,13 @@ internal sealed record ProviderAnswer(ChatResponse Response, ModelUsage? Usage, 
     }
 
     /// <summary>Anthropic closes the JSON of a call that the token limit or a filter has cut, so a call at the end of a truncated answer counts as truncated.</summary>
-    private static void MarkUnparsed(List<AIContent> contents, ChatFinishReason? finish)
+    private static void MarkUnparsed(List<AIContent> contents, ChatFinishReason? finish, ResponseTail? http)
     {
         var truncated =
             finish == ChatFinishReason.Length || finish == ChatFinishReason.ContentFilter ? contents.FindLast(IsSubstantial) : null;
         foreach (var call in contents.OfType<FunctionCallContent>().Where(call => !call.InformationalOnly))
         {
-            if (call == truncated || (call.Exception is { } error && !IsEmptyText(error)))
+            if (call == truncated || (call.Exception is { } error && !IsEmptyText(error)) || BadCharacters.HasHalfPair(call, http))
             {
                 (call.AdditionalProperties ??= [])[Unparsed] = true;
             }

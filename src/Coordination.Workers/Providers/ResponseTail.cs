@@ -17,6 +17,9 @@ internal sealed class ResponseTail
 
     public HttpStatusCode Status { get; }
 
+    /// <summary>Whether half a surrogate pair was replaced.</summary>
+    public bool HadHalfPair { get; private set; }
+
     public string Text
     {
         get
@@ -186,7 +189,10 @@ internal sealed class ResponseTail
         private void Received(int count)
         {
             (end, hasEnded) = (end + count, count == 0);
-            ready = isJson ? BadCharacters.ReplaceEscapes(received.AsSpan(0, end), keepsNul: true, isWhole: hasEnded) : end;
+            var json = received.AsSpan(0, end);
+            var replacements = json.Count(BadCharacters.Escape);
+            ready = isJson ? BadCharacters.ReplaceEscapes(json, keepsNul: true, isWhole: hasEnded) : end;
+            tail.HadHalfPair |= json.Count(BadCharacters.Escape) > replacements;
         }
 
         private int Take(Span<byte> buffer)

@@ -66,6 +66,12 @@ public sealed class AgentOptions
     public bool KeepModelAnswers { get; set; }
 
     /// <summary>
+    /// Sends the response format of <c>Ask&lt;T&gt;</c> also in turns that offer tools. That can save a call with a provider that supports both together,
+    /// such as OpenAI. Off by default, because a model on llama.cpp, vLLM or Ollama then cannot call a tool. A step keeps the form that it began with.
+    /// </summary>
+    public bool ResponseFormatWithTools { get; set; }
+
+    /// <summary>
     /// How long a step that waits for a child run or a message keeps its slot and its memory before it is suspended. If null, one second, provided that another
     /// slot is free. 0 to 1 day; the attempt's timeout keeps running.
     /// </summary>

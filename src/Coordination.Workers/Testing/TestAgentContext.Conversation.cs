@@ -50,6 +50,7 @@ public sealed partial class TestAgentContext
             Services = Services,
             StrictReplay = StrictReplay,
             KeepModelAnswers = KeepModelAnswers,
+            ResponseFormatWithTools = ResponseFormatWithTools,
             StrictChecks = StrictChecks,
             TurnStart = start with
             {

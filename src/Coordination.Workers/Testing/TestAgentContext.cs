@@ -101,6 +101,7 @@ public sealed partial class TestAgentContext : AgentContext
             TurnStart = ofCleanUp is null ? TurnStart : null,
             StrictReplay = StrictReplay,
             KeepModelAnswers = KeepModelAnswers,
+            ResponseFormatWithTools = ResponseFormatWithTools,
             StrictChecks = StrictChecks,
         };
         _ = next.Session;
@@ -112,6 +113,9 @@ public sealed partial class TestAgentContext : AgentContext
 
     /// <summary>Replays as a worker does under <see cref="AgentOptions.KeepModelAnswers"/>.</summary>
     public bool KeepModelAnswers { get; init; }
+
+    /// <summary>Asks for typed answers as a worker does under <see cref="AgentOptions.ResponseFormatWithTools"/>.</summary>
+    public bool ResponseFormatWithTools { get; init; }
 
     /// <summary>Refuses what a worker refuses after <c>services.AddStrictChecks()</c>.</summary>
     public bool StrictChecks { get; init; }
@@ -273,6 +277,7 @@ public sealed partial class TestAgentContext : AgentContext
                 Offline = course,
                 Policy = ReplayPolicies.For(StrictReplay),
                 KeepModelAnswers = KeepModelAnswers,
+                ResponseFormatWithTools = ResponseFormatWithTools,
                 StrictChecks = StrictChecks,
                 Replay = () =>
                     new ReplaySettings

@@ -21,6 +21,8 @@ public sealed class When_a_model_is_asked_for_a_value
     [Description("A verdict.")]
     public sealed record Verdict([property: Description("Why.")] string Reason, Risk Risk, [property: Range(1, 100)] int Score);
 
+    public sealed record Instalment(DateOnly Due, [property: Description("Without fees & taxes."), Range(0, 5_000)] int Cents);
+
     public sealed record Line([Range(1, 9)] int Count);
 
     public sealed record Report(List<Verdict> Verdicts, Dictionary<string, Line> Lines, List<string?> Notes);
@@ -91,6 +93,34 @@ public sealed class When_a_model_is_asked_for_a_value
 
         report.Notes.ShouldBe([null]);
         provider.Requests[1].UserTexts[^1].ShouldContain(path);
+    }
+
+    [Theory, InlineData(WireFormat.OpenAIChat), InlineData(WireFormat.OpenAIResponses), InlineData(WireFormat.Anthropic)]
+    public async Task The_repair_prompt_has_the_expected_format_and_the_whole_schema(WireFormat format)
+    {
+        await using var provider = Shop.Provider(
+            Reply.Text("""{"data":[{"due":"tomorrow","cents":1}]}"""),
+            Reply.Text("""{"data":[{"due":"2027-01-31","cents":1}]}""")
+        );
+
+        await new TestAgentContext().Ask<List<Instalment>>(provider.Client(format), Shop.Prompt);
+
+        var repair = provider.Requests[1].UserTexts[^1];
+        repair.ShouldContain("answer[0].due: the value does not have the format \"date\" (such as 2030-12-31).");
+        repair.ShouldContain("\"maximum\":5000");
+        repair.ShouldContain("Without fees & taxes.");
+    }
+
+    [Fact]
+    public async Task A_nullable_answer_may_be_null_and_no_other()
+    {
+        await using var provider = ScriptedProvider.Start(_ => Reply.Text("""{"data":null}"""));
+        var model = provider.Client(WireFormat.OpenAIChat);
+
+        (await new TestAgentContext().Ask<Risk?>(model, Shop.Prompt)).ShouldBeNull();
+        provider.Requests.Count.ShouldBe(1);
+        await Should.ThrowAsync<EffectFailure>(new TestAgentContext().Ask<Risk>(model, Shop.Prompt));
+        await Should.ThrowAsync<EffectFailure>(new TestAgentContext().Ask<string>(model, Shop.Prompt));
     }
 
     [Fact]

@@ -44,11 +44,33 @@ public sealed class A_step_begun_by_an_earlier_release
         }
     }
 
-    private static async Task<TestAgentContext> ResumeAsync(List<JournalRecord> records)
+    [Fact]
+    public async Task With_a_history_keeps_its_typed_prompts_and_verdicts_from_any_answer_on()
+    {
+        var journal = JsonSerializer.Deserialize<List<JournalRecord>>(
+            await File.ReadAllTextAsync(
+                Path.Combine(AppContext.BaseDirectory, "Legacy", "2a51feb6.json"),
+                TestContext.Current.CancellationToken
+            )
+        )!;
+        var answers = Enumerable.Range(1, journal.Count).Where(count => journal[count - 1].Model is not null).ToList();
+        answers.Count.ShouldBe(3);
+        foreach (var cut in answers)
+        {
+            using var step = new TypedStep();
+            var context = await ResumeAsync(journal[..cut], isStrict: true);
+            for (var attempt = 0; attempt < 2; attempt++, context = await context.NextAttemptAsync())
+                (await step.RunAsync(context)).ShouldBe(7);
+
+            step.Calls.ShouldBe(answers.Count(later => later > cut));
+        }
+    }
+
+    private static async Task<TestAgentContext> ResumeAsync(List<JournalRecord> records, bool isStrict = false)
     {
         var journal = new MemoryJournal(TimeProvider.System);
         await journal.AppendAsync(records, change: null);
-        return await new TestAgentContext(journal).NextAttemptAsync();
+        return await new TestAgentContext(journal) { StrictReplay = isStrict }.NextAttemptAsync();
     }
 
     private sealed record Recorded(string Result, List<JournalRecord> Journal);

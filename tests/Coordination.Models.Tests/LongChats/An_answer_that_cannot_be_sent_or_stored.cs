@@ -45,16 +45,14 @@ public sealed class An_answer_that_cannot_be_sent_or_stored
     [InlineData(Sdk.Anthropic, true)]
     [InlineData(Sdk.Google, false)]
     [InlineData(Sdk.Ollama, true)]
-    public async Task Because_of_a_character_has_a_replacement_for_it_in_every_attempt(Sdk sdk, bool isStreamed)
+    public async Task Because_of_a_character_is_asked_for_again_or_has_a_replacement_for_it_in_every_attempt(Sdk sdk, bool isStreamed)
     {
         await using var provider = Sdks.InTurn(
-            Reply.ToolCall(
-                "note",
-                sdk is Sdk.OpenAIChat or Sdk.OpenAIResponses ? """{"text":"a\u0000\udcfd"}""" : """{"text":"a\u0000HALF"}"""
-            ) with
+            Reply.ToolCall("note", sdk is Sdk.OpenAIChat or Sdk.OpenAIResponses ? """{"text":"b\udcfd"}""" : """{"text":"bHALF"}""") with
             {
                 Rewrite = WithHalf,
             },
+            Reply.ToolCall("note", """{"text":"a\u0000"}"""),
             Reply.Text("K\0f2 HALF 😀 \\u0000") with
             {
                 Rewrite = WithHalf,
@@ -69,8 +67,9 @@ public sealed class An_answer_that_cannot_be_sent_or_stored
             answer.Text.ShouldBe("K\uFFFDf2 \uFFFD 😀 \\u0000");
         }
 
-        notes.ShouldBe(["a\uFFFD\uFFFD"]);
-        provider.Requests.Count.ShouldBe(2);
+        notes.ShouldBe(["a\uFFFD"]);
+        provider.Requests.Count.ShouldBe(3);
+        context.Session.Resumed.Count(record => record.OutputTokens > 0).ShouldBe(3);
     }
 
     [Fact]

@@ -214,7 +214,9 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
             (name, i) =>
                 context.Tool(AIFunctionFactory.Create(() => CallAsync(i), name), new EffectTool(name, EffectClass.Idempotent), approval)
         );
-        return (await loop.GetResponseAsync(path + value, Options([.. tools]))).Text;
+        return node.N == 0
+            ? await context.Ask<string>(loop, [new(ChatRole.User, path + value)], options: Options([.. tools]))
+            : (await loop.GetResponseAsync(path + value, Options([.. tools]))).Text;
 
         Task<string> CallAsync(int index)
         {
@@ -363,7 +365,7 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
             ];
             return new ChatResponse(
                 tools.Length == 0 ? new ChatMessage(ChatRole.Assistant, world.Answer(fresh))
-                : results.Length > 0 ? new(ChatRole.Assistant, Mix(results))
+                : results.Length > 0 ? new(ChatRole.Assistant, options?.ResponseFormat is null ? Mix(results) : $"\"{Mix(results)}\"")
                 : new(ChatRole.Assistant, [.. tools.Select(tool => new FunctionCallContent(fresh + tool, tool))])
             );
         }
