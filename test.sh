@@ -17,7 +17,8 @@ is available. Otherwise they are private processes, whose packages are installed
 
 The following options make a Release build with the analyzers and the monitor's page, and check the formatting. They install
 Node.js, ShellCheck and, except for --check and --unit, Chromium, its fonts, PgBouncer, promtool and Python's pika with apt-get
-if these are missing.
+if these are missing. The tests against a real model server, which --all and the suite "models" include, use the llama-server in
+COORDINATION_LLAMA_SERVER or on the PATH. Without one, micromamba installs it from conda-forge into artifacts/llama (1 GB).
 
   --check         what to run before a commit, in about five minutes: formatting, an incremental build of every project, the
                   tests of the code's structure and of the manual's pages, and every other quick test that needs no server
@@ -53,6 +54,7 @@ if these are missing.
                     compose     the manual's commands that need Docker Compose or minutes
                     overlap     slow variants of regular tests: killed processes, a frozen broker node, the monitor in every theme and width
                     mcp         the MCP conformance suite and the TypeScript client
+                    models      a real llama.cpp server with a random-weight model: costs, a full context, killed servers and workers
                     packages    two builds of one commit, compared
                     native      all broker and database tests on native servers
                     newest      the tests that depend on a server's version, on PostgreSQL 18 and RabbitMQ 4.2
@@ -206,6 +208,16 @@ install_newest_servers() {
     [ -x "$prefix/bin/initdb" ] && [ -x "$prefix/bin/rabbitmq-server" ] && return 0
     command -v micromamba >/dev/null || die "the suite \"newest\" installs its servers with micromamba: https://mamba.readthedocs.io"
     step newest micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge postgresql=18 rabbitmq-server=4.2
+}
+
+install_model_server() {
+    local prefix=$PWD/artifacts/llama
+    if [ -n "${COORDINATION_LLAMA_SERVER:-}" ] || command -v llama-server >/dev/null; then return 0; fi
+    export COORDINATION_LLAMA_SERVER=$prefix/bin/llama-server
+    [ ! -x "$COORDINATION_LLAMA_SERVER" ] || return 0
+    command -v micromamba >/dev/null ||
+        die "no llama-server here: name llama.cpp's server in COORDINATION_LLAMA_SERVER, or install micromamba, https://mamba.readthedocs.io"
+    step llama micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge 'llama.cpp=9222=cpu*'
 }
 
 # Prints the kind of servers for the extended suites.
@@ -363,6 +375,7 @@ fi
 
 choose_servers
 prepare_servers
+if [ $all = yes ] || [ -z "$part" ] || [ "$part" = models ]; then install_model_server; fi
 install_browser
 install_pika
 install_pgbouncer

@@ -37,6 +37,7 @@ jobs:
           - compose
           - overlap
           - mcp
+          - models
           - packages
           - native
           - newest
@@ -52,7 +53,7 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 22
-      - if: matrix.suite == 'newest'
+      - if: matrix.suite == 'newest' || matrix.suite == 'models'
         name: Install micromamba
         run: |
           "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/micromamba" --override-channels --channel conda-forge micromamba

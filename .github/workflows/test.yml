@@ -35,6 +35,11 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 22
+      - if: matrix.options != ''
+        name: Install micromamba
+        run: |
+          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/micromamba" --override-channels --channel conda-forge micromamba
+          echo "$RUNNER_TEMP/micromamba/bin" >>"$GITHUB_PATH"
       - run: ./test.sh ${{ matrix.options }}
       - uses: actions/upload-artifact@v7
         if: failure()

@@ -8,7 +8,7 @@ using OpenAI.Responses;
 namespace Coordination.Testing.Providers;
 
 /// <summary>Configures the providers' own SDKs.</summary>
-internal static class SdkClients
+public static class SdkClients
 {
     private const string ApiKey = "scripted-key";
 

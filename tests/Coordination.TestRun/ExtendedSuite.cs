@@ -85,6 +85,11 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
             ]
         ),
         new("mcp", "the MCP conformance suite and the TypeScript client", [Marked("Mcp.Server", "long=mcp")]),
+        new(
+            "models",
+            "a real llama.cpp server with a random-weight model: costs, a full context, killed servers and workers",
+            [Marked("Models", "needs=model-server"), Marked("TicketTriage", "needs=model-server")]
+        ),
         new("packages", "two builds of one commit, compared", [Marked("Packages", "long=packages").With("COORDINATION_PACK_TWICE", "1")]),
         new(Native, "all broker and database tests on native servers", []),
         new(Newest, "the tests that depend on a server's version, on PostgreSQL 18 and RabbitMQ 4.2", []),

@@ -2,7 +2,7 @@ namespace Coordination.TestRun;
 
 /// <summary>
 /// Which tests run where, and beside which others. Their traits decide:
-/// needs=servers, needs=browser and needs=containers say what a test cannot do without; run=alone that it measures time or kills processes;
+/// needs=servers, needs=model-server, needs=browser and needs=containers say what a test cannot do without; run=alone that it measures time or kills processes;
 /// depends=server-version that another version of a server may make it end otherwise, depends=server-start that the way a server is started may; long=NAME that it belongs to that extended suite only.
 /// The short run includes a server test with tier=smoke, and omits a server-free test with tier=ci or tier=check. --check omits only tier=ci.
 /// </summary>
@@ -27,7 +27,9 @@ internal static class Schedule
         // xunit cannot combine a query filter with a list of classes.
         string[] omitted =
         [
-            .. new[] { "long=*", "needs=servers", "needs=browser", "tier=ci" }.SelectMany(trait => new[] { "-trait-", trait }),
+            .. new[] { "long=*", "needs=servers", "needs=model-server", "needs=browser", "tier=ci" }.SelectMany(trait =>
+                new[] { "-trait-", trait }
+            ),
             .. slowClasses.SelectMany(name => new[] { "-class-", name }),
         ];
         var parts =
@@ -148,7 +150,13 @@ internal static class Schedule
     }
 
     private static Phase WithoutServers(IReadOnlyList<TestProgram> programs, params string[] conditions) =>
-        SideBySideWith("without servers", programs, ServerKinds.None, "unit", [Short, "needs!=servers", "needs!=browser", .. conditions]);
+        SideBySideWith(
+            "without servers",
+            programs,
+            ServerKinds.None,
+            "unit",
+            [Short, "needs!=servers", "needs!=model-server", "needs!=browser", .. conditions]
+        );
 
     private static Phase[] OnNewest(IReadOnlyList<TestProgram> programs, string servers)
     {

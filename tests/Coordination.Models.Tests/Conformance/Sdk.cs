@@ -61,9 +61,14 @@ internal static class Sdks
         };
 
     public static Task<ChatResponse> AskAsync(this IChatClient client, bool isStreamed, ChatOptions? options = null) =>
-        isStreamed
-            ? client.GetStreamingResponseAsync(Shop.Prompt, options).ToChatResponseAsync()
-            : client.GetResponseAsync(Shop.Prompt, options);
+        client.AskAsync(Shop.Prompt, isStreamed, options);
+
+    public static Task<ChatResponse> AskAsync(
+        this IChatClient client,
+        IList<ChatMessage> prompt,
+        bool isStreamed,
+        ChatOptions? options = null
+    ) => isStreamed ? client.GetStreamingResponseAsync(prompt, options).ToChatResponseAsync() : client.GetResponseAsync(prompt, options);
 
     /// <summary>A provider that gives these replies in turn, and then repeats the last.</summary>
     public static ScriptedProvider InTurn(params Reply[] replies)

@@ -174,5 +174,6 @@ internal sealed class NativeProcess(string name, string user, string stopSignal)
     private static bool IsServersOwn(string key) =>
         key.StartsWith("RABBITMQ_", StringComparison.Ordinal)
         || key.StartsWith("ERL_", StringComparison.Ordinal)
+        || key.StartsWith("LLAMA_", StringComparison.Ordinal)
         || key.StartsWith("PG", StringComparison.Ordinal);
 }
