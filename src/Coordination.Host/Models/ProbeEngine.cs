@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Coordination.Contracts.V1;
 using Coordination.Host.Serving;
-using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
 

@@ -188,7 +188,7 @@ public sealed class A_model_asked_by_a_step
         for (var i = 0; i < 3; i++)
         {
             var failure = await Should.ThrowAsync<EffectFailure>(
-                ModelQuestion.AskAsync<Amount>(session, client, [new(ChatRole.User, $"{i}?")], null, null, CancellationToken.None)
+                new ModelQuestion<Amount>(session, client, options: null, check: null).AskAsync([new(ChatRole.User, $"{i}?")])
             );
             codes.Add(failure.Code);
         }
