@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Coordination.Contracts.V1;
 using Coordination.Host.Serving;
-using Coordination.Sagas.Runs;
 using Coordination.Workers;
 
 namespace Coordination.Host.Models;
