@@ -1,4 +1,5 @@
 using System.ClientModel;
+using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Anthropic.Exceptions;
@@ -32,7 +33,9 @@ internal sealed record CallFault(string Detail, string? Remedy)
         {
             var cause = server.Secrets.Hide(error.GetBaseException().Message);
             return IsUnreachable(error)
-                ? new($"No connection to {server.Address}: {Sentence(cause)}", "Check the endpoint, and that the server is running.")
+                    ? new($"No connection to {server.Address}: {Sentence(cause)}", "Check the endpoint, and that the server is running.")
+                : error.GetBaseException() is IOException or SocketException
+                    ? new($"The connection broke: {Sentence(cause)}", "Check that the server is still running, and read its log.")
                 : new($"The answer could not be read: {Sentence(cause)}", Remedy: null);
         }
 

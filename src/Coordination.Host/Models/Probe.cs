@@ -42,7 +42,10 @@ internal sealed record Probe(string Name, int MostCalls, string Remedy, Func<ICh
     {
         var answer = await context.Ask(model, [new(ChatRole.User, Greeting)], Options());
         Require(answer.Text.Length > 0, "The answer has no text.");
-        return string.IsNullOrEmpty(answer.ModelId) ? "The model answered." : $"The model {answer.ModelId} answered.";
+        var asked = model.GetService<ChatClientMetadata>()?.DefaultModelId ?? "";
+        return string.IsNullOrEmpty(answer.ModelId) ? "The model answered."
+            : answer.ModelId.Contains(asked, StringComparison.OrdinalIgnoreCase) ? $"The model {answer.ModelId} answered."
+            : $"The model {answer.ModelId} answered, although {asked} was asked. Unless that is an alias, correct --model.";
     }
 
     private static async Task<string> TypedAsync(IChatClient model, AgentContext context)

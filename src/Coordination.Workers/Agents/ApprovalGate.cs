@@ -43,7 +43,7 @@ internal sealed class ApprovalGate : IApprovalGate
 
     public async ValueTask<bool> IsNeededAsync(EffectIntent intent, AIFunctionArguments arguments)
     {
-        if ((predicate is null && !HasVerdicts()) || questions.TakeGrant(function.Name, arguments))
+        if ((predicate is null && !FollowsVerdict(intent.Request)) || questions.TakeGrant(function.Name, arguments))
         {
             return false;
         }
@@ -90,11 +90,17 @@ internal sealed class ApprovalGate : IApprovalGate
         return await questions.ApproveAsync(function.Name, arguments, terms.ForCall(function.Name, shown)) is not null;
     }
 
-    private bool HasVerdicts()
+    /// <summary>Whether the step has a verdict on a tool of this name, unless the call was recorded before the first one, and so has none.</summary>
+    private bool FollowsVerdict(Request call)
     {
-        lock (session.Scheduler.Gate)
+        var scheduler = session.Scheduler;
+        lock (scheduler.Gate)
         {
-            return session.Scheduler.History.Named(RequestKind.Value, VerdictName).Count > 0;
+            return scheduler.History.Named(RequestKind.Value, VerdictName) is [var first, ..]
+                && !scheduler
+                    .History.Named(call.Kind, call.Name)
+                    .TakeWhile(state => state.Number < first.Number)
+                    .Any(state => state.Request.Hash == call.Hash && scheduler.Current.Scope.Replay.Matcher.IsUnmatched(state));
         }
     }
 

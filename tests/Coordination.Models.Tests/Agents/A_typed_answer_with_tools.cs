@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Models.Tests.Conformance;
 using Coordination.Testing.Providers;
@@ -137,6 +138,32 @@ public sealed class A_typed_answer_with_tools
         await AskAsync(resumed, provider.Chat(Sdk.OpenAIChat));
 
         provider.Requests.Select(FormOf).ShouldBe(Enumerable.Repeat(option ? "toolsformat" : "tools", 2));
+    }
+
+    [Fact]
+    public async Task Asks_once_for_an_approval_although_an_earlier_tool_of_that_name_needed_none()
+    {
+        await using var provider = Server(Good);
+        var answers = new Dictionary<string, JsonElement>();
+        var context = new TestAgentContext { StrictReplay = true, Answers = answers };
+
+        var question = await Should.ThrowAsync<InputRequiredException>(RunAsync());
+        answers[question.QuestionId] = JsonSerializer.SerializeToElement(true);
+        context = await context.NextAttemptAsync();
+        await RunAsync();
+
+        shop.Refunds.ShouldBe([7]);
+
+        async Task RunAsync()
+        {
+            var preview = context.ReadTool((int cents) => cents, "refund");
+            var refund = context.Tool(AIFunctionFactory.Create(shop.Pay, "refund"), Shop.Refund, new ToolApproval(() => true));
+            foreach (var (tool, prompt) in new[] { (preview, "Try it."), (refund, "Do it.") })
+            {
+                var loop = context.ToolLoop(provider.Chat(Sdk.OpenAIChat));
+                await context.Ask<Refund>(loop, [new(ChatRole.User, prompt)], options: new() { Tools = [tool] });
+            }
+        }
     }
 
     /// <summary>Like llama.cpp, whose grammar for a response format allows no tool call.</summary>
