@@ -125,6 +125,7 @@ CREATE TABLE coordination.spend_day (
     estimated_calls bigint NOT NULL,
     CONSTRAINT spend_day_pkey PRIMARY KEY (day, tenant, team, agent_type, owner, requester, model)
 );
+CREATE INDEX ix_spend_day_requester ON coordination.spend_day USING btree (day, tenant, requester);
 
 CREATE OR REPLACE VIEW coordination.coord_v1_run_costs AS
 SELECT run_id, scope, usd AS cost_micro_usd, tokens, calls, unknown_calls, estimated_calls, changed_at FROM coordination.run_cost;

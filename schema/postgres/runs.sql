@@ -40,6 +40,7 @@ CREATE TABLE coordination.run (
     CONSTRAINT run_with_locks_needs_a_newer_host CHECK (lock_version IS NULL OR lock_version = version) NOT VALID
 ) WITH (fillfactor=70, autovacuum_vacuum_scale_factor=0.02, autovacuum_analyze_scale_factor=0.05);
 CREATE INDEX ix_run_accepted_at ON coordination.run USING btree (accepted_at);
+CREATE TRIGGER run_releases_slots AFTER INSERT OR UPDATE OF ended_at ON coordination.run FOR EACH ROW WHEN (new.ended_at IS NOT NULL) EXECUTE FUNCTION coordination.admission_release();
 
 CREATE TABLE coordination.run_child (
     run_id uuid NOT NULL,
@@ -75,6 +76,7 @@ CREATE TABLE coordination.run_join (
     CONSTRAINT pk_run_join PRIMARY KEY (run_id)
 );
 CREATE INDEX ix_run_join_joined_run_id ON coordination.run_join USING btree (joined_run_id);
+CREATE TRIGGER run_join_releases_slots AFTER INSERT ON coordination.run_join FOR EACH ROW EXECUTE FUNCTION coordination.admission_release();
 
 CREATE TABLE coordination.run_label (
     run_id uuid NOT NULL,
@@ -99,6 +101,7 @@ CREATE TABLE coordination.run_rejection (
 );
 CREATE INDEX ix_run_rejection_at ON coordination.run_rejection USING btree (at);
 CREATE INDEX ix_run_rejection_run_id ON coordination.run_rejection USING btree (run_id);
+CREATE TRIGGER run_rejection_releases_slots AFTER INSERT ON coordination.run_rejection FOR EACH ROW EXECUTE FUNCTION coordination.admission_release();
 
 CREATE TABLE coordination.run_rerun (
     run_id uuid NOT NULL,

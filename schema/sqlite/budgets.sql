@@ -127,6 +127,7 @@ CREATE TABLE spend_day (
     estimated_calls INTEGER NOT NULL,
     PRIMARY KEY (day, tenant, team, agent_type, owner, requester, model)
 );
+CREATE INDEX ix_spend_day_requester ON spend_day (day, tenant, requester);
 
 CREATE VIEW coord_v1_run_costs AS
 SELECT run_id, scope, usd AS cost_micro_usd, tokens, calls, unknown_calls, estimated_calls, changed_at FROM run_cost;

@@ -38,6 +38,10 @@ CREATE TABLE "run" (
     tree_root_id TEXT
 );
 CREATE INDEX "ix_run_accepted_at" ON "run" ("accepted_at");
+CREATE TRIGGER run_end_releases_slots AFTER UPDATE OF ended_at ON run WHEN NEW.ended_at IS NOT NULL
+BEGIN DELETE FROM admission_slot WHERE run_id = NEW.run_id; END;
+CREATE TRIGGER run_start_releases_slots AFTER INSERT ON run WHEN NEW.ended_at IS NOT NULL
+BEGIN DELETE FROM admission_slot WHERE run_id = NEW.run_id; END;
 
 CREATE TABLE "run_child" (
     "run_id" TEXT NOT NULL CONSTRAINT "pk_run_child" PRIMARY KEY,
@@ -75,6 +79,9 @@ CREATE TABLE "run_join" (
     "at" INTEGER NOT NULL
 );
 CREATE INDEX "ix_run_join_joined_run_id" ON "run_join" ("joined_run_id");
+CREATE TRIGGER run_join_releases_slots AFTER INSERT ON run_join
+WHEN NOT EXISTS (SELECT 1 FROM run WHERE run_id = NEW.run_id)
+BEGIN DELETE FROM admission_slot WHERE run_id = NEW.run_id; END;
 
 CREATE TABLE run_label (
     run_id TEXT NOT NULL,
@@ -98,6 +105,9 @@ CREATE TABLE "run_rejection" (
 );
 CREATE INDEX "ix_run_rejection_at" ON "run_rejection" ("at");
 CREATE INDEX "ix_run_rejection_run_id" ON "run_rejection" ("run_id");
+CREATE TRIGGER run_rejection_releases_slots AFTER INSERT ON run_rejection
+WHEN NOT EXISTS (SELECT 1 FROM run WHERE run_id = NEW.run_id)
+BEGIN DELETE FROM admission_slot WHERE run_id = NEW.run_id; END;
 
 CREATE TABLE run_rerun (
     run_id TEXT NOT NULL PRIMARY KEY,

@@ -96,6 +96,7 @@ public static class ClientServiceCollectionExtensions
             Checks = ChecksOf(all),
         });
         services.TryAddSingleton<BudgetClient>();
+        services.TryAddSingleton(all => new AdmissionClient(all.GetRequiredService<IUnitOfWorkFactory>()));
         services.TryAddSingleton<PriceClient>();
         services.TryAddSingleton<BackendAdmin>();
         services.TryAddSingleton<LockAdmin>();

@@ -54,6 +54,7 @@ public sealed partial class AgentConversation<TInput, TOutput>
     /// The conversation is busy, has too many open turns or labels, or has this id with another input; the id was erased; or the message was deleted and its
     /// run is gone.
     /// </exception>
+    /// <exception cref="AdmissionException">An admission limit refuses the message. It can be sent again later.</exception>
     public async Task<RunHandle<TOutput>> SendAsync(
         TInput input,
         string messageId,

@@ -29,7 +29,7 @@ public sealed partial class RunClient
         results = new RunResults(queries, bodies, time, here);
         questionWaits = new QuestionWaits(queries, results, time);
         feeds = new RunFeeds(units, queries, results, time);
-        submissions = new RunSubmissions(units, envelopes, queries, results, bodies);
+        submissions = new RunSubmissions(units, envelopes, queries, results, bodies, new AdmissionGate(units, time));
         commands = new RunCommands(units, envelopes);
         again = new RunsAgain(units, envelopes, bodies);
         messages = new MessageSender(units, results, submissions.Recent, here, time);
@@ -45,6 +45,7 @@ public sealed partial class RunClient
     /// <exception cref="InvalidOperationException">
     /// A run of that id or key was submitted with another plan, or the database is not set up; the message says what to do.
     /// </exception>
+    /// <exception cref="AdmissionException">An admission limit refuses the run. It can be sent again later.</exception>
     public async Task<Guid> SubmitAsync(RunPlan plan, SubmitOptions? options = null, CancellationToken cancellationToken = default)
     {
         await CallerContext.Leave();
@@ -88,6 +89,7 @@ public sealed partial class RunClient
     /// The transaction has ended or failed, is read-only, or belongs to another database or provider; a run of that id or key was submitted with another plan; or the database is
     /// not set up.
     /// </exception>
+    /// <exception cref="AdmissionException">An admission limit refuses the run. It can be sent again later.</exception>
     public async Task<Guid> SubmitInTransactionAsync(
         DbTransaction transaction,
         RunPlan plan,

@@ -13,7 +13,8 @@ internal sealed class RunSubmissions(
     EnvelopeFactory envelopes,
     RunQueries queries,
     RunResults results,
-    BodyStore bodies
+    BodyStore bodies,
+    AdmissionGate admission
 )
 {
     private const string SerializationFailure = "40001";
@@ -33,9 +34,15 @@ internal sealed class RunSubmissions(
         var (submission, envelope) = Prepare(plan, options);
         await CurrentStep.FlushAsync();
         var (toSend, reservation) = await CheckRepeatAsync(submission, options, within: null, cancellationToken);
+        var request = RequestOf(submission.Message, envelope, options);
         try
         {
-            await (toSend is null ? Task.CompletedTask : StoreAsync(toSend, envelope, cancellationToken, reservation, alongside));
+            await (toSend is null ? Task.CompletedTask : StoreAsync(toSend, envelope, request, cancellationToken, reservation, alongside));
+        }
+        catch (AdmissionException refusal)
+        {
+            await admission.RecordAsync(refusal, cancellationToken);
+            throw;
         }
         catch (Exception error) when (RunReservation.IsTaken(error))
         {
@@ -78,15 +85,24 @@ internal sealed class RunSubmissions(
 
             var message = ContractOutgoing.To(Wire.RunsEndpoint, toSend.Message, envelope);
             var insertions = BodyStore.Insertions(units.Dialect, run.RunId, toSend.Bodies, isPayload: true).ToList();
-            try
+            await AdmitInAsync(transaction, RequestOf(run, envelope, options), WriteAsync, cancellationToken);
+
+            async Task WriteAsync()
             {
-                await transaction.WriteAsync(reservation is null ? insertions : [reservation, .. insertions], [message], cancellationToken);
-            }
-            catch (DbException error) when (error.SqlState == SerializationFailure && reservation is not null)
-            {
-                // The id was reserved after the transaction's snapshot, so only another connection can compare the plans.
-                await units.ExecuteAsync(reservation, cancellationToken);
-                await transaction.WriteAsync(insertions, [message], cancellationToken);
+                try
+                {
+                    await transaction.WriteAsync(
+                        reservation is null ? insertions : [reservation, .. insertions],
+                        [message],
+                        cancellationToken
+                    );
+                }
+                catch (DbException error) when (error.SqlState == SerializationFailure && reservation is not null)
+                {
+                    // The id was reserved after the transaction's snapshot, so only another connection can compare the plans.
+                    await units.ExecuteAsync(reservation, cancellationToken);
+                    await transaction.WriteAsync(insertions, [message], cancellationToken);
+                }
             }
         }
         catch (Exception error) when (RunReservation.IsTaken(error))
@@ -101,6 +117,45 @@ internal sealed class RunSubmissions(
         return run.RunId;
     }
 
+    /// <summary>Takes the submission's slots and writes it, or leaves the application's transaction unchanged.</summary>
+    private async Task AdmitInAsync(
+        ICallerTransaction transaction,
+        AdmissionRequest? request,
+        Func<Task> write,
+        CancellationToken cancellationToken
+    )
+    {
+        if (request is null || await admission.BoundsAsync(request, transaction.QueryAsync, cancellationToken) is not { Count: > 0 } bounds)
+        {
+            await write();
+            return;
+        }
+
+        await transaction.SaveAsync();
+        try
+        {
+            if (await admission.TakeAsync(transaction.QueryAsync, request, bounds, mayLock: false, cancellationToken) is { } refusal)
+            {
+                AdmissionMetrics.Shared.Refused(refusal);
+                throw refusal;
+            }
+
+            await write();
+            await transaction.ReleaseAsync();
+        }
+        catch
+        {
+            await transaction.UndoAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Returns null for a child run, which no admission limit covers.</summary>
+    private AdmissionRequest? RequestOf(SubmitRun submission, Envelope envelope, SubmitOptions? options) =>
+        submission.Parent is null
+            ? new(submission, envelope.Tenant, units.Dialect.TeamLogin) { HasDefaultLimits = options?.HasDefaultLimits is true }
+            : null;
+
     /// <summary>Stores a turn, its submission and its cancellations in one commit, and returns the turn's run. A repeat sends the submission again if no host has accepted it.</summary>
     public async Task<Guid> SubmitTurnAsync(
         NewTurn turn,
@@ -108,6 +163,30 @@ internal sealed class RunSubmissions(
         SubmitOptions options,
         CancellationToken cancellationToken,
         DbConnection? within = null
+    )
+    {
+        try
+        {
+            return await StoreTurnAsync(turn, plan, options, within, cancellationToken);
+        }
+        catch (AdmissionException refusal) when (within is null)
+        {
+            await admission.RecordAsync(refusal, cancellationToken);
+            throw;
+        }
+        catch (AdmissionException refusal)
+        {
+            AdmissionMetrics.Shared.Refused(refusal);
+            throw;
+        }
+    }
+
+    private async Task<Guid> StoreTurnAsync(
+        NewTurn turn,
+        RunPlan plan,
+        SubmitOptions options,
+        DbConnection? within,
+        CancellationToken cancellationToken
     )
     {
         // The store decides the run's id.
@@ -128,12 +207,28 @@ internal sealed class RunSubmissions(
         }
 
         await using var work = within is null ? units.Create() : await CallerUnitOfWork.JoinAsync(units, within, cancellationToken);
+        var request = RequestOf(submission.Message, envelope, options)!;
+        var bounds = await admission.BoundsAsync(
+            request,
+            within is null ? null : AdmissionGate.In<AdmissionLimit>(work),
+            cancellationToken
+        );
         var sent = await ConversationStore.Of(work.Dialect).SendAsync(work, turn, cancellationToken);
         var runId = ConversationRules.Refusal(turn, sent) is { } refusal ? throw refusal : sent.RunId!.Value;
         Tenants.Add(runId, turn.To.Tenant);
         if (sent.Outcome == SentTurn.Repeat)
         {
             return runId;
+        }
+
+        request = request with { Submission = submission.Message with { RunId = runId } };
+        if (
+            sent.Outcome == SentTurn.Stored
+            && await admission.TakeAsync(AdmissionGate.In<string>(work), request, bounds, mayLock: within is null, cancellationToken)
+                is { } full
+        )
+        {
+            throw full;
         }
 
         foreach (var insertion in BodyStore.Insertions(work.Dialect, runId, submission.Bodies, isPayload: true))
@@ -287,6 +382,7 @@ internal sealed class RunSubmissions(
                 StepId = null,
                 Attempt = null,
             },
+            request: null,
             cancellationToken
         );
         return null;
@@ -345,6 +441,7 @@ internal sealed class RunSubmissions(
     private async Task StoreAsync(
         LightSubmission submission,
         Envelope envelope,
+        AdmissionRequest? request,
         CancellationToken cancellationToken,
         params Statement?[] alongside
     )
@@ -358,7 +455,27 @@ internal sealed class RunSubmissions(
 
         try
         {
-            await bodies.StoreAsync(submission.Message.RunId, submission.Bodies, isPayload: true, cancellationToken);
+            if (request is not null && await admission.BoundsAsync(request, within: null, cancellationToken) is { Count: > 0 } bounds)
+            {
+                if (
+                    await admission.TakeAsync(AdmissionGate.In<string>(work), request, bounds, mayLock: true, cancellationToken) is
+                    { } refusal
+                )
+                {
+                    throw refusal;
+                }
+
+                // A refused submission must leave no large inputs behind, so they join its transaction.
+                foreach (var insertion in BodyStore.Insertions(work.Dialect, submission.Message.RunId, submission.Bodies, isPayload: true))
+                {
+                    work.Execute(insertion);
+                }
+            }
+            else
+            {
+                await bodies.StoreAsync(submission.Message.RunId, submission.Bodies, isPayload: true, cancellationToken);
+            }
+
             await work.CommitAsync(cancellationToken);
         }
         catch (Exception error) when (DatabaseSetup.FaultOf(error) is { } fault)

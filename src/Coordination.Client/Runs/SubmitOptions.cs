@@ -61,4 +61,7 @@ public sealed record SubmitOptions
     /// values than those named last replace its limits and its mode, and what it has spent still counts.
     /// </summary>
     public RunBudget? ConversationBudget { get; init; }
+
+    /// <inheritdoc cref="AdmissionRequest.HasDefaultLimits"/>
+    internal bool HasDefaultLimits { get; init; }
 }

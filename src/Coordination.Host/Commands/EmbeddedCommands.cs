@@ -9,6 +9,7 @@ internal static class EmbeddedCommands
     /// <summary>Commands that write nothing, except an audit entry for a payload that they show.</summary>
     public static IReadOnlyList<string> Reading { get; } =
     [
+        "admission list",
         "audit list",
         "backends list",
         "backends show",

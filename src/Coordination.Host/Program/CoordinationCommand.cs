@@ -36,6 +36,7 @@ internal static class CoordinationCommand
         foreach (var command in StopCommands.Build(terminal))
             root.Add(command);
         root.Add(Schedules.SchedulesCommand.Build(terminal));
+        root.Add(Admission.AdmissionCommand.Build(terminal));
         root.Add(BudgetsCommand.Build(terminal));
         root.Add(PricesCommand.Build(terminal));
         root.Add(SpendCommand.Build(terminal));

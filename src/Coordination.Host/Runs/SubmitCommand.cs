@@ -170,7 +170,7 @@ internal static class SubmitCommand
         {
             throw CommandFailure.Of(ExitCode.Usage, refused);
         }
-        catch (InvalidOperationException refused) when (refused.InnerException is null)
+        catch (Exception refused) when (refused is AdmissionException or InvalidOperationException { InnerException: null })
         {
             throw new CommandFailure(ExitCode.Failed, refused.Message);
         }

@@ -29,6 +29,8 @@ internal sealed class Office : IAsyncDisposable
 
     public BudgetClient Budgets => services.GetRequiredService<BudgetClient>();
 
+    public AdmissionClient Admission => services.GetRequiredService<AdmissionClient>();
+
     public PriceClient Prices => services.GetRequiredService<PriceClient>();
 
     public BackendAdmin Backends => services.GetRequiredService<BackendAdmin>();

@@ -53,7 +53,7 @@ public sealed class NoticeReceiver
 
     /// <summary>The values of <c>data.kind</c> in a notification.</summary>
     internal static readonly string[] KnownKinds =
-        "question ballot effect stuck dead-letters agent outbox failed-runs breaker lock budget spend host".Split(' ');
+        "question ballot effect stuck dead-letters agent outbox failed-runs breaker lock budget spend host admission".Split(' ');
 
     /// <summary>The name that the monitor's page and the log show.</summary>
     public string Name { get; set; } = "";

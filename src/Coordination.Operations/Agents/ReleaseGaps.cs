@@ -36,6 +36,7 @@ internal static class ReleaseGaps
         (Host, new(0, 5), "adding the acts of a failed turn to the history"),
         (Host, new(0, 5), "budgets of conversations, and keeping an interrupted message"),
         (Host, new(0, 5), "clean-ups"),
+        (Host, new(0, 5), "admission limits"),
     ];
 
     /// <summary>Lists the features that a process of this role and release does not enforce.</summary>

@@ -37,6 +37,7 @@ internal sealed record Situation
     /// <summary>Locks with a wait longer than <see cref="LockAttention.After"/>.</summary>
     public IReadOnlyList<LockView> Locks { get; init; } = [];
 
+    public IReadOnlyList<RefusalAttention> Refusals { get; init; } = [];
     public VacuumBlocker? Blocker { get; init; }
     public IReadOnlyList<OutdatedProcess> Outdated { get; init; } = [];
 }
@@ -87,6 +88,7 @@ internal static class AttentionList
                 .. now.HostsDownSince is { } since ? [NoHost(since)] : Workers(now),
                 .. now.Unknown.Where(one => !now.Agents.Any(type => type.AgentType == one.AgentType)).Select(Unknown),
                 .. now.Deaf.Take(MostOfOneKind).Select(Deaf),
+                .. now.Refusals.Take(MostOfOneKind).Select(refused => refused.Item()),
                 .. Late(now),
                 .. VacuumAttention.Of(now.Blocker),
                 .. Failed(now),

@@ -122,6 +122,9 @@ internal static class AttentionKind
     /// <summary>A budget holds steps.</summary>
     public const string Budget = "budget";
 
+    /// <summary>An admission limit refuses submissions.</summary>
+    public const string Admission = "admission";
+
     /// <summary>Any other spend alert.</summary>
     public const string Spend = "spend";
 

@@ -29,6 +29,7 @@ internal static class Urgency
         AttentionKind.Ballot,
         AttentionKind.Question,
         AttentionKind.Lock,
+        AttentionKind.Admission,
         AttentionKind.Spend,
         AttentionKind.DeadLetters,
         AttentionKind.FailedRuns,

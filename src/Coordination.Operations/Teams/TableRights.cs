@@ -138,6 +138,9 @@ internal static class TableRights
         "__migrations_consensus",
         "__migrations_monitor",
         "__migrations_runs",
+        "admission_limit",
+        "admission_refusal",
+        "admission_slot",
         "agent_contract",
         "agent_instance",
         "agent_order",
@@ -241,6 +244,10 @@ internal static class TableRights
     /// <summary>Functions that run with the rights of the tables' owner. Each checks who calls it.</summary>
     public static IReadOnlyList<string> Functions { get; } =
     [
+        "admission_limits",
+        "admission_refused",
+        "admission_release",
+        "admission_take",
         "backend_read",
         "backend_write",
         "budget_coverage",

@@ -69,6 +69,10 @@ public static class RunsRegistration
             {
                 Recent =
                     services.GetRequiredService<IUnitOfWorkFactory>() is PostgresStore ? services.GetRequiredService<RecentRuns>() : null,
+                Admission = new AdmissionGate(
+                    services.GetRequiredService<IUnitOfWorkFactory>(),
+                    services.GetRequiredService<TimeProvider>()
+                ),
             },
             new RunMail(
                 services.GetRequiredService<EnvelopeFactory>(),

@@ -2,6 +2,7 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Registry;
+using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
 
@@ -31,7 +32,7 @@ internal abstract record SubmissionVerdict
     internal sealed record Reject(List<Problem> Problems) : SubmissionVerdict;
 }
 
-/// <summary>Checks a submission's sender, plan, tenant, contracts, locks, run tree, business scope and labels. It writes nothing.</summary>
+/// <summary>Checks a submission's sender, plan, tenant, contracts, locks, run tree, business scope, labels and admission limits. It writes only their slots.</summary>
 internal sealed class RunAdmission(
     RunLimits limits,
     RunStore store,
@@ -97,7 +98,34 @@ internal sealed class RunAdmission(
             ]),
             { } other => new SubmissionVerdict.Join(other.RunId),
         };
-        return await LabelProblemAsync(submission, verdict, delivery) is { } tooMany ? new SubmissionVerdict.Reject([tooMany]) : verdict;
+        var refusal = await LabelProblemAsync(submission, verdict, delivery);
+        if (refusal is null && verdict is SubmissionVerdict.Start { Parent: null })
+            refusal = await TakeSlotsAsync(submission, delivery);
+        return refusal is null ? verdict : new SubmissionVerdict.Reject([refusal]);
+    }
+
+    /// <summary>Takes the slots that no trusted client has taken for a new run. Returns the problem if a limit refuses it.</summary>
+    private async ValueTask<Problem?> TakeSlotsAsync(SubmitRun submission, RunDelivery delivery)
+    {
+        var (work, cause, team, token) = delivery;
+        if (store.Admission is not { } gate)
+            return null;
+        // The run joins no other, so its business scope must not exempt it.
+        var request = new AdmissionRequest(submission with { BusinessScope = null }, cause.Tenant, team?.Login);
+        if (await gate.BoundsAsync(request, within: null, token) is not { Count: > 0 } bounds)
+            return null;
+        // A client locks a turn's conversation before its limits, and may keep it locked for long.
+        await ConversationTurns.LockAsync(work, submission.RunId, token);
+        if (await gate.TakeAsync(AdmissionGate.In<string>(work), request, bounds, mayLock: true, token) is not { } refusal)
+            return null;
+        if (gate.Count(refusal) is { } record)
+            work.Execute(record);
+        return new Problem
+        {
+            Code = refusal.Code,
+            Path = refusal.Cause == AdmissionRefusal.AgentRuns ? "plan.steps" : "requester",
+            Message = refusal.Message,
+        };
     }
 
     private async ValueTask<Problem?> LabelProblemAsync(SubmitRun submission, SubmissionVerdict verdict, RunDelivery delivery)

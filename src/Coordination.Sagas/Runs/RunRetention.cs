@@ -24,6 +24,9 @@ internal sealed partial class RunRetention(
     /// <summary>How long large inputs without a known submission are kept. The submission may still be in a broker.</summary>
     private static readonly TimeSpan KeepLost = TimeSpan.FromDays(7);
 
+    /// <summary>How long refusals, and the slots of submissions that have not arrived, are kept.</summary>
+    private static readonly TimeSpan KeepAdmission = TimeSpan.FromHours(1);
+
     /// <summary>Deletes everything that is past its retention period. Returns the number of runs.</summary>
     public async Task<long> SweepAsync(CancellationToken cancellationToken)
     {
@@ -71,7 +74,7 @@ internal sealed partial class RunRetention(
             await Task.Delay(Pause, Time, cancellationToken);
         }
 
-        foreach (var (table, condition) in KeptWithJournals(Before(options.KeepEffects)))
+        foreach (var (table, condition) in KeptWithJournals(Before(options.KeepEffects)).Concat(OfAdmission()))
         {
             while (await units.ExecuteAsync(units.Dialect.DeleteSome(table, condition, 1_000), cancellationToken) > 0)
             {
@@ -92,6 +95,9 @@ internal sealed partial class RunRetention(
             ("spend_alert", $"raised_at < {before}"),
             ("run_label", $"run_ended_at < {before}"),
         ];
+
+    private static (string Table, Sql Condition)[] OfAdmission() =>
+        [("admission_slot", AdmissionStore.IsAbandoned(KeepAdmission)), ("admission_refusal", $"at < {Before(KeepAdmission)}")];
 
     private static Sql Before(TimeSpan keep) => $"(SELECT {-keep:fromNow})";
 

@@ -16,6 +16,9 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
     /// <summary>Null for a store without batches.</summary>
     public RecentRuns? Recent { get; init; }
 
+    /// <summary>Null for a store without admission limits.</summary>
+    public AdmissionGate? Admission { get; init; }
+
     private volatile KnownAgents met = KnownAgents.None;
     private readonly string readTypes = $"""
         SELECT t.agent_type, c.contract, EXISTS (SELECT 1 FROM {sql.Table("agent_instance")} i WHERE i.agent_type = t.agent_type

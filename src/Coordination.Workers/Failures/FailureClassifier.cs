@@ -62,6 +62,7 @@ internal static class FailureClassifier
             },
             BodyFault fault => new(FailureClass.Permanent, ReasonCode.ContractInvalid, Detail(fault)),
             RunMessageException refusal => (options.RetryUnknown ? Transient : Permanent) with { Detail = Detail(refusal) },
+            AdmissionException refusal => new(FailureClass.Transient, refusal.Code, Detail(refusal)) { RetryAfter = refusal.RetryAfter },
             // A retry would find the same child run.
             RunFailure failure => new(FailureClass.Permanent, Code(failure.Run.Reason, ReasonCode.NonRetryable), Detail(failure)),
             // A compensation cannot ask a person, so the run reports what it could not compensate.

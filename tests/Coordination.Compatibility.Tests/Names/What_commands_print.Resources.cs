@@ -48,6 +48,9 @@ public sealed partial class What_commands_print
             list => list.GetProperty("alerts").EnumerateArray().Any(alert => alert.GetProperty("kind").ValueEquals("budget-held"))
         );
         await PrintAsync("budgets list");
+        await PrintAsync("admission set", "caller nobody --runs 1 --usd-per-day 1");
+        await PrintAsync("admission list");
+        await PrintAsync("admission remove", "caller nobody");
         await PrintAsync("budgets cancel", $"run:{run}");
         await PrintAsync("budgets raise", "agent:reporter/month --usd 5");
         await PrintAsync("budgets remove", "agent:reporter/month");

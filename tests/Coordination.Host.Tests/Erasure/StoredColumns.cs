@@ -38,6 +38,7 @@ internal static class StoredColumns
     /// <summary>Content that the engine deletes when the work has ended.</summary>
     private static readonly string[] Transient = Parse(
         """
+        admission_slot: bucket
         agent_order: fairness_key
         lock_name: name
         lock_request: name
@@ -50,6 +51,8 @@ internal static class StoredColumns
     /// <summary>What operators have written, and the names of records. The manual says that they stay.</summary>
     private static readonly string[] Kept = Parse(
         """
+        admission_limit: id changed_by
+        admission_refusal: limit_id
         fleet_stop: set_by note ended_by
         monitor_answer: subject actor
         monitor_audit: actor target reason detail before after from_address
@@ -68,6 +71,7 @@ internal static class StoredColumns
         __migrations_monitor: MigrationId ProductVersion
         __migrations_runs: MigrationId ProductVersion
         __migrations_workers: MigrationId ProductVersion
+        admission_slot: team
         agent_contract: agent_type contract
         agent_instance: agent_type instance build contracts
         agent_order: agent_type tenant

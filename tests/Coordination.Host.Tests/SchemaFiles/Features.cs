@@ -8,6 +8,7 @@ internal static class Features
     /// <summary>For each file, the names of its objects, separated by spaces. A name may contain <c>*</c>.</summary>
     private static readonly Dictionary<string, string> Names = new()
     {
+        ["admission"] = "admission_*",
         ["audit"] = "monitor_answer monitor_audit* monitor_operation* coord_v1_audit coord_v1_operation*",
         ["backends"] = "backend*",
         ["ballots"] = "ballot* voter_competence own_ballot* coord_v1_*ballot* coord_v1_decisions coord_v1_voters",

@@ -70,6 +70,10 @@ internal static class CallErrors
             EffectFailure nested => new(false, nested.Retryable, nested.Code, nested.Detail, nested.RetryAfter),
             RunFailure child => new(false, false, Known(child.Run.Reason, ReasonCode.NonRetryable), Text.Bounded(child.Message, 500)),
             _ when TimeLimits.HasPassed(error) => new(false, false, ReasonCode.DeadlineExceeded, Text.Bounded(error.Message, 500)),
+            AdmissionException refusal => new(false, true, refusal.Code, Text.Bounded(refusal.Message, 500))
+            {
+                RetryAfter = refusal.RetryAfter,
+            },
             RunMessageException refusal => new(false, false, ReasonCode.NonRetryable, Text.Bounded(refusal.Message, 500)),
             AggregateException { InnerExceptions.Count: > 0 } several => Together([
                 .. SdkErrors.Each(several).Select(one => Read(one, retryAfter, status, isKeyed)),

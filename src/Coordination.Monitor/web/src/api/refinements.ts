@@ -21,6 +21,7 @@ export type AttentionKind =
   | 'spend'
   | 'breaker'
   | 'lock'
+  | 'admission'
   | 'outdated'
 export type RunStatus = 'running' | 'cancelling' | 'compensating' | 'completed' | 'partial' | 'failed' | 'cancelled' | 'expired'
 export type StepStatus =

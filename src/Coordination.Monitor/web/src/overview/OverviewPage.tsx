@@ -34,6 +34,7 @@ const kinds: Record<AttentionKind, Omit<Mark, 'tone'>> = {
   spend: { icon: 'coin', word: 'Spend alert' },
   breaker: { icon: 'bolt', word: 'Circuit breaker' },
   lock: { icon: 'lock', word: 'Lock' },
+  admission: { icon: 'warn', word: 'Admission limit' },
   outdated: { icon: 'clock', word: 'Outdated process' },
 }
 

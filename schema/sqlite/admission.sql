@@ -1,0 +1,24 @@
+-- Generated from a migrated database by the test The_schema_folder. Do not edit or run it: see CONTRIBUTING.md.
+
+CREATE TABLE admission_limit (
+    id TEXT NOT NULL PRIMARY KEY,
+    max_runs INTEGER,
+    max_usd INTEGER,
+    changed_at INTEGER NOT NULL,
+    changed_by TEXT NOT NULL
+);
+
+CREATE TABLE admission_refusal (
+    limit_id TEXT NOT NULL,
+    at INTEGER NOT NULL,
+    refusals INTEGER NOT NULL
+);
+CREATE INDEX ix_admission_refusal_at ON admission_refusal (at);
+
+CREATE TABLE admission_slot (
+    run_id TEXT NOT NULL,
+    bucket TEXT NOT NULL,
+    at INTEGER NOT NULL,
+    PRIMARY KEY (run_id, bucket)
+);
+CREATE INDEX ix_admission_slot_bucket ON admission_slot (bucket);

@@ -1,0 +1,106 @@
+using System.Globalization;
+using Coordination.Contracts.V1;
+
+namespace Coordination.Client;
+
+/// <summary>A row of <c>admission_limit</c>. Its id is <c>SCOPE:NAME</c>, and a final <c>*</c> covers each name with that prefix separately.</summary>
+internal sealed record AdmissionLimit(string Id, int? MaxRuns, long? MaxMicroUsd);
+
+/// <summary>A submission as admission sees it.</summary>
+/// <param name="Submission">The submission.</param>
+/// <param name="Tenant">Its tenant.</param>
+/// <param name="TeamLogin">The team that sends it; null for any other login.</param>
+internal sealed record AdmissionRequest(SubmitRun Submission, string Tenant, string? TeamLogin)
+{
+    /// <summary>Whether the HTTP API's defaults apply where an operator has set no limit.</summary>
+    public bool HasDefaultLimits { get; init; }
+}
+
+/// <summary>The limits of one agent type, caller or team.</summary>
+/// <param name="Scope">What is limited.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Bucket">The key under which its slots are counted.</param>
+/// <param name="Runs">The limit that bounds its unfinished runs, if any.</param>
+/// <param name="Spending">The limit that bounds its spending, if any.</param>
+internal sealed record AdmissionBound(AdmissionScope Scope, string Name, string Bucket, AdmissionLimit? Runs, AdmissionLimit? Spending);
+
+/// <summary>Decides which limits cover a submission, and words the refusals. Pure.</summary>
+internal static class AdmissionRules
+{
+    /// <summary>A check counts the taken slots, so this also bounds its cost.</summary>
+    public const int MostRuns = 100_000;
+
+    public static readonly AdmissionLimit AgentDefault = new("api-default:agent", 10_000, null);
+    public static readonly AdmissionLimit CallerDefault = new("api-default:caller", 100, Money.Micro(100m));
+
+    public static string IdOf(AdmissionScope scope, string name) => $"{EnumNames.Of(scope)}:{name}";
+
+    /// <summary>Returns the bounds in the order in which every process locks them.</summary>
+    public static IReadOnlyList<AdmissionBound> BoundsOf(AdmissionRequest request, IReadOnlyList<AdmissionLimit> limits)
+    {
+        if (limits.Count == 0 && !request.HasDefaultLimits)
+        {
+            return [];
+        }
+
+        var (submission, tenant, login) = request;
+        var types = submission.Plan.Steps.SelectMany(step => (step.Electorate ?? []).Append(step.AgentType));
+        List<AdmissionBound> bounds =
+        [
+            // A team chooses its requesters' names, so it must not use up the slots of another login's caller.
+            Bound(AdmissionScope.Caller, submission.Requester, CallerDefault, $"{tenant} {login} {submission.Requester}"),
+            .. login is null ? [] : new[] { Bound(AdmissionScope.Team, Team.NameOf(login), byDefault: null) },
+            .. types
+                .Distinct(StringComparer.Ordinal)
+                .Order(StringComparer.Ordinal)
+                .Select(type => Bound(AdmissionScope.Agent, type, AgentDefault)),
+        ];
+        return bounds.FindAll(bound => (bound.Runs ?? bound.Spending) is not null);
+
+        AdmissionBound Bound(AdmissionScope scope, string name, AdmissionLimit? byDefault, string? key = null)
+        {
+            var id = IdOf(scope, name);
+            var covering = limits
+                .Where(limit => limit.Id == id || (limit.Id is [.. var prefix, '*'] && id.StartsWith(prefix, StringComparison.Ordinal)))
+                .OrderByDescending(limit => limit.Id.EndsWith('*') ? limit.Id.Length : int.MaxValue)
+                .Append(request.HasDefaultLimits ? byDefault : null)
+                .ToList();
+            return new(
+                scope,
+                name,
+                IdOf(scope, key ?? name),
+                covering.Find(limit => limit?.MaxRuns is not null),
+                covering.Find(limit => limit?.MaxMicroUsd is not null)
+            );
+        }
+    }
+
+    public static AdmissionException TooManyRuns(AdmissionBound bound)
+    {
+        var (cause, subject) = bound.Scope switch
+        {
+            AdmissionScope.Agent => (AdmissionRefusal.AgentRuns, $"Agent type '{bound.Name}'"),
+            AdmissionScope.Team => (AdmissionRefusal.TeamRuns, $"Team '{bound.Name}'"),
+            _ => (AdmissionRefusal.CallerRuns, "The caller"),
+        };
+        var limit = bound.Runs!.MaxRuns!.Value.ToString("N0", CultureInfo.InvariantCulture);
+        return new(
+            cause,
+            $"{subject} has reached its limit of {limit} unfinished run(s). Nothing was started; send the request again later."
+        )
+        {
+            LimitId = bound.Runs.Id,
+        };
+    }
+
+    public static AdmissionException TooMuchSpent(AdmissionBound bound, DateTimeOffset now) =>
+        new(
+            AdmissionRefusal.CallerSpending,
+            $"The caller has spent its limit of {Money.Format(Money.Usd(bound.Spending!.MaxMicroUsd!.Value))} a day. "
+                + "Nothing was started; send the request again after 00:00 UTC."
+        )
+        {
+            LimitId = bound.Spending.Id,
+            RetryAfter = TimeSpan.FromSeconds(Math.Ceiling((BudgetRules.PeriodAt(BudgetPeriod.Day, now).End - now).TotalSeconds)),
+        };
+}

@@ -1,0 +1,238 @@
+using System.Diagnostics.Metrics;
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+using Coordination.Persistence;
+using Coordination.Sagas.Runs;
+using Coordination.Testing;
+using Coordination.Workers;
+
+namespace Coordination.Host.Tests.Submissions;
+
+[Trait("tier", "ci")]
+public sealed class Admission_in_a_file(AdmissionSite.InFile site) : AdmissionContract(site), IClassFixture<AdmissionSite.InFile>
+{
+    [Fact]
+    public async Task A_step_whose_detached_run_is_refused_is_retried_and_submits_it_later()
+    {
+        var (blocker, detached) = (await Runs.SubmitAsync(PlanOf("work"), new() { Requester = "one-step" }, Token), Guid.CreateVersion7());
+        var run = await Runs.SubmitAsync(PlanOf("work", new(Detached: detached)), new() { Requester = "ana" }, Token);
+
+        Site.Gate(run).SetResult();
+        await Site.Retried.Task.WaitAsync(Patience, Token);
+
+        (await Runs.GetAsync(detached, Token)).ShouldBeNull();
+        await CompleteAsync(blocker);
+        await CompleteAsync(detached, run);
+    }
+}
+
+[Trait("needs", "servers")]
+public sealed class Admission_on_servers(AdmissionSite.OnServers site) : AdmissionContract(site), IClassFixture<AdmissionSite.OnServers>;
+
+[Trait("req", "BKP-02")]
+public abstract class AdmissionContract(AdmissionSite site)
+{
+    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+
+    protected static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    protected AdmissionSite Site => site;
+
+    protected RunClient Runs => site.Get<RunClient>();
+
+    [Fact]
+    public async Task Of_ten_times_the_limit_exactly_the_limit_is_accepted_and_completes()
+    {
+        var refusals = 0L;
+        using var listener = new MeterListener { InstrumentPublished = (instrument, self) => self.EnableMeasurementEvents(instrument) };
+        listener.SetMeasurementEventCallback<long>(
+            (_, count, tags, _) => Interlocked.Add(ref refusals, tags is [{ Key: "limit", Value: "agent:flood" }, ..] ? count : 0)
+        );
+        listener.Start();
+        var ids = Enumerable.Range(0, 100).Select(_ => Guid.CreateVersion7()).ToList();
+        var clients = Enumerable.Range(0, 4).Select(_ => site.NewClient()).ToList();
+
+        var outcomes = await Task.WhenAll(
+            ids.Select((id, i) => TryAsync(clients[i % 4].SubmitAsync(PlanOf("flood"), new() { RunId = id }, Token)))
+        );
+
+        var accepted = ids.Where((_, i) => outcomes[i] is null).ToList();
+        accepted.Count.ShouldBe(10);
+        outcomes.OfType<AdmissionRefusal>().ShouldAllBe(cause => cause == AdmissionRefusal.AgentRuns);
+        (await site.Get<IUnitOfWorkFactory>().QueryAsync(RefusalAttention.Query, RefusalAttention.Read, Token))
+            .Select(refused => refused.Item().Title)
+            .ShouldContain("The limit agent:flood refuses submissions");
+        // The same test on the other database may run meanwhile.
+        Interlocked.Read(ref refusals).ShouldBeGreaterThanOrEqualTo(90);
+        await Runs.SubmitAsync(PlanOf("flood"), new() { RunId = accepted[0] }, Token);
+        await CompleteAsync([.. accepted]);
+        await CompleteAsync(await Runs.SubmitAsync(PlanOf("flood"), new() { RunId = ids.Except(accepted).First() }, Token));
+    }
+
+    [Fact]
+    public async Task Submissions_count_while_no_host_and_no_worker_runs()
+    {
+        await using AdmissionSite stopped = site is AdmissionSite.InFile ? new AdmissionSite.InFile() : new AdmissionSite.OnServers();
+        await stopped.InstallAsync();
+        var (ids, runs) = (Enumerable.Range(0, 100).Select(_ => Guid.CreateVersion7()).ToList(), stopped.Get<RunClient>());
+
+        var outcomes = await Task.WhenAll(ids.Select(id => TryAsync(runs.SubmitAsync(PlanOf("flood"), new() { RunId = id }, Token))));
+
+        var accepted = ids.Where((_, i) => outcomes[i] is null).ToList();
+        accepted.Count.ShouldBe(10);
+        await runs.SubmitAsync(PlanOf("flood"), new() { RunId = accepted[0] }, Token);
+        accepted.ForEach(id => stopped.Gate(id).SetResult());
+        await stopped.StartAsync();
+        foreach (var id in accepted)
+            (await runs.WaitAsync(id, Patience, Token)).Status.ShouldBe("completed");
+    }
+
+    [Fact]
+    public async Task The_host_rejects_the_excess_of_submitters_that_check_nothing()
+    {
+        var ids = Enumerable.Range(0, 30).Select(_ => Guid.CreateVersion7()).ToList();
+        await using var work = site.Get<IUnitOfWorkFactory>().Create();
+        foreach (var id in ids)
+            work.Send(
+                Street.Message(
+                    Wire.RunsEndpoint,
+                    new SubmitRun
+                    {
+                        RunId = id,
+                        Plan = PlanOf("work"),
+                        Requester = "three-raw",
+                    },
+                    id
+                )
+            );
+        await work.CommitAsync(Token);
+
+        RunInfo?[] runs = [];
+        await Eventually.Until(
+            async () => (runs = await Task.WhenAll(ids.Select(id => Runs.GetAsync(id, Token)))).All(run => run is not null),
+            Patience,
+            "all verdicts",
+            Token
+        );
+
+        runs.Count(run => run!.Reason == ReasonCode.QueueFull).ShouldBe(27);
+        await CompleteAsync([.. runs.Where(run => !run!.IsTerminal).Select(run => run!.RunId)]);
+    }
+
+    [Fact]
+    public async Task Queued_turns_count_and_a_refused_message_can_be_sent_again()
+    {
+        var (chat, options) = (Runs.Conversation(AdmissionSite.Work, "chat"), new SubmitOptions { Requester = "three-chat" });
+        List<Guid> turns = [];
+        foreach (var id in (string[])["1", "2", "3"])
+            turns.Add((await chat.SendAsync(new(), id, options, Token)).RunId);
+
+        (await TryAsync(chat.SendAsync(new(), "4", options with { WhenBusy = WhenBusy.Interrupt }, Token))).ShouldBe(
+            AdmissionRefusal.CallerRuns
+        );
+
+        (await chat.SendAsync(new(), "3", options, Token)).RunId.ShouldBe(turns[2]);
+        (await chat.GetTurnsAsync(cancellationToken: Token)).Count.ShouldBe(3);
+        await CompleteAsync([.. turns]);
+        await CompleteAsync((await chat.SendAsync(new(), "4", options, Token)).RunId);
+    }
+
+    [Fact]
+    public async Task A_full_limit_refuses_no_child_run_no_join_and_no_other_caller()
+    {
+        var options = new SubmitOptions { Requester = "one-a", BusinessScope = "ticket" };
+        var parent = await Runs.SubmitAsync(PlanOf("single", new(HasChild: true)), options, Token);
+        await Eventually.Until(async () => await Runs.GetAsync(parent, Token) is not null, Patience, "the run", Token);
+
+        await Runs.SubmitAsync(PlanOf("single"), options, Token);
+        (await TryAsync(Runs.SubmitAsync(PlanOf("work"), new() { Requester = "one-a" }, Token))).ShouldBe(AdmissionRefusal.CallerRuns);
+        (await TryAsync(Runs.SubmitAsync(PlanOf("single"), new() { Requester = "one-b" }, Token))).ShouldBe(AdmissionRefusal.AgentRuns);
+
+        await CompleteAsync(parent, await Runs.SubmitAsync(PlanOf("work"), new() { Requester = "one-b" }, Token));
+    }
+
+    [Fact]
+    public async Task A_transaction_holds_its_slot_before_a_host_sees_it_and_survives_a_refusal()
+    {
+        var options = new SubmitOptions { Requester = "one-transaction" };
+        await using var connection = site.Connect();
+        await connection.OpenAsync(Token);
+        await using (var undone = await connection.BeginTransactionAsync(Token))
+            await Runs.SubmitInTransactionAsync(undone, PlanOf("work"), options, Token);
+        await using var transaction = await connection.BeginTransactionAsync(Token);
+
+        var run = await Runs.SubmitInTransactionAsync(transaction, PlanOf("work"), options, Token);
+        (await TryAsync(Runs.SubmitInTransactionAsync(transaction, PlanOf("work"), options, Token))).ShouldBe(AdmissionRefusal.CallerRuns);
+        (
+            await TryAsync(Runs.Conversation(AdmissionSite.Work, "order").SendInTransactionAsync(transaction, new(), "1", options, Token))
+        ).ShouldBe(AdmissionRefusal.CallerRuns);
+        await transaction.CommitAsync(Token);
+
+        await CompleteAsync(run);
+    }
+
+    [Fact]
+    public async Task A_caller_that_has_spent_the_default_amount_of_the_API_waits_for_the_next_day()
+    {
+        var options = new SubmitOptions
+        {
+            Requester = "spender",
+            IdempotencyKey = "first",
+            HasDefaultLimits = true,
+        };
+        await CompleteAsync(await Runs.SubmitAsync(PlanOf("work", new(Usd: 100)), options, Token));
+        await site.Get<SpendKeeper>().KeepAsync(Token);
+
+        var refusal = await Should.ThrowAsync<AdmissionException>(
+            Runs.SubmitAsync(PlanOf("work"), options with { IdempotencyKey = "second" }, Token)
+        );
+
+        refusal.Cause.ShouldBe(AdmissionRefusal.CallerSpending);
+        refusal.RetryAfter.ShouldBe(DateTime.UtcNow.Date.AddDays(1) - DateTime.UtcNow, TimeSpan.FromMinutes(1));
+        await Runs.SubmitAsync(PlanOf("work", new(Usd: 100)), options, Token);
+        await CompleteAsync(await Runs.SubmitAsync(PlanOf("work"), new() { Requester = "spender" }, Token));
+    }
+
+    [Fact]
+    public async Task A_rejected_or_lost_submission_frees_its_slot_and_an_old_run_keeps_it()
+    {
+        var (options, units) = (new SubmitOptions { Requester = "one-lost" }, site.Get<IUnitOfWorkFactory>());
+        var tooLong = Enumerable
+            .Range(0, 101)
+            .Aggregate(Plan.Named("long"), (plan, i) => plan.Step($"s{i}", "work", new AdmissionSite.Job()));
+        (await Runs.WaitAsync(await Runs.SubmitAsync(tooLong, options, Token), Patience, Token)).Status.ShouldBe("rejected");
+        var run = await Runs.SubmitAsync(PlanOf("work"), options, Token);
+        await Eventually.Until(async () => await Runs.GetAsync(run, Token) is not null, Patience, "the run", Token);
+
+        await units.ExecuteAsync($"UPDATE coordination.admission_slot SET at = {TimeSpan.FromHours(-2):fromNow}", Token);
+        await site.Get<RunRetention>().SweepAsync(Token);
+        (await TryAsync(Runs.SubmitAsync(PlanOf("work"), options, Token))).ShouldBe(AdmissionRefusal.CallerRuns);
+        await units.ExecuteAsync($"UPDATE coordination.admission_slot SET run_id = {Guid.NewGuid()} WHERE run_id = {run}", Token);
+        await site.Get<RunRetention>().SweepAsync(Token);
+
+        await CompleteAsync(run, await Runs.SubmitAsync(PlanOf("work"), options, Token));
+    }
+
+    protected static PlanBuilder PlanOf(string agent, AdmissionSite.Job? job = null) => Plan.Named("job").Step("one", agent, job ?? new());
+
+    private static async Task<AdmissionRefusal?> TryAsync(Task submission)
+    {
+        try
+        {
+            await submission;
+            return null;
+        }
+        catch (AdmissionException refusal)
+        {
+            return refusal.Cause;
+        }
+    }
+
+    protected async Task CompleteAsync(params Guid[] runs)
+    {
+        foreach (var run in runs)
+            site.Gate(run).TrySetResult();
+        foreach (var run in runs)
+            (await Runs.WaitAsync(run, Patience, Token)).Status.ShouldBe("completed");
+    }
+}

@@ -1,0 +1,79 @@
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+using Coordination.Host.CommandLine;
+using Coordination.Persistence;
+using Coordination.Testing;
+using Coordination.Workers;
+using Npgsql;
+
+namespace Coordination.Host.Tests.Submissions;
+
+[Trait("needs", "servers"), Trait("req", "BKP-02"), Collection(OnTheStreet.Name)]
+public sealed class When_a_team_meets_an_admission_limit(Street street)
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Its_client_is_refused_and_the_host_rejects_what_bypasses_the_client()
+    {
+        var (team, login) = (street.NameOf("shop"), street.Logins["shop"]);
+        var plan = Plan.Named("limited").Step("one", "blue-work", new Street.Parcel(1));
+        var (first, forged) = (Guid.CreateVersion7(), Guid.CreateVersion7());
+        (await TypeAsync(login.Database, "set", "team", team, "--runs", "9")).ExitCode.ShouldBe(ExitCode.Failed);
+        (await TypeAsync(street.Owner, "set", "team", team, "--runs", "1")).Out.ShouldContain("is 1 unfinished run(s)");
+        try
+        {
+            await street.Shop.SubmitAsync(plan, new() { RunId = first }, Token);
+            var refusal = await Should.ThrowAsync<AdmissionException>(
+                street.Shop.SubmitAsync(plan, new() { Requester = "another" }, Token)
+            );
+            refusal.Cause.ShouldBe(AdmissionRefusal.TeamRuns);
+            await Eventually.Until(async () => await street.Shop.GetAsync(first, Token) is not null, Street.Patience, "the run", Token);
+
+            // The team takes a slot without a limit, and sends its submission to the broker.
+            await using var own = NpgsqlDataSource.Create(login.Database);
+            (
+                await own.ReadAsync(
+                    $"SELECT coordination.admission_take('{forged}', 'default', 'x', NULL, 'team:{team}', NULL, NULL, TRUE)"
+                )
+            ).ShouldBe(["admitted"]);
+            var submission = new SubmitRun
+            {
+                RunId = forged,
+                Plan = plan,
+                Requester = "x",
+            };
+            await street.SendAsync("shop", Street.Message(Wire.RunsEndpoint, submission, forged));
+
+            (await street.Shop.WaitAsync(forged, Street.Patience, Token)).Reason.ShouldBe(ReasonCode.QueueFull);
+            (await TypeAsync(street.Owner, "list")).Out.ShouldContain($"team:{team}\t1\t\t2");
+            street.Open(first);
+            street.Open(forged);
+            (await street.Shop.WaitAsync(first, Street.Patience, Token)).Status.ShouldBe("completed");
+            await street.Shop.SubmitAsync(plan, new() { RunId = forged }, Token);
+            (await street.Shop.WaitAsync(forged, Street.Patience, Token)).Status.ShouldBe("completed");
+        }
+        finally
+        {
+            await TypeAsync(street.Owner, "remove", "team", team);
+        }
+    }
+
+    [Theory]
+    [InlineData("set agent a", ExitCode.Usage, "needs a number of runs")]
+    [InlineData("set agent a --runs 100001", ExitCode.Usage, "from 0 to 100,000")]
+    [InlineData("set agent a --usd-per-day 5", ExitCode.Usage, "Only a caller")]
+    [InlineData("set caller a*b --runs 1", ExitCode.Usage, "only the last may be *")]
+    [InlineData("set tenant a --runs 1", ExitCode.Usage, "agent, caller or team")]
+    [InlineData("remove agent a", ExitCode.NotFound, "There is no limit agent:a")]
+    public async Task A_mistyped_command_says_what_is_wrong(string line, int exitCode, string text)
+    {
+        var typed = await TypeAsync(street.Owner, line.Split(' '));
+
+        typed.ExitCode.ShouldBe(exitCode);
+        typed.Error.ShouldContain(text);
+    }
+
+    private static Task<Typed> TypeAsync(string database, params string[] words) =>
+        Typed.RunAsync(["admission", .. words, "--database", database]);
+}
