@@ -40,6 +40,7 @@ public sealed class A_caller_that_blocks(Shop shop) : IClassFixture<Shop>
             context,
             BudgetScope.Agent("shipper"),
             BudgetPeriod.Day,
+            AdmissionScope.Caller,
             StopTarget.Tool("unused"),
             new ScheduleOptions { Cron = "0 0 1 1 *" },
             new Dictionary<string, ModelPrice> { ["model"] = new(1, 1) },
@@ -86,7 +87,7 @@ public sealed class A_caller_that_blocks(Shop shop) : IClassFixture<Shop>
     }
 
     private static object? Argument(ParameterInfo parameter, object[] values) =>
-        parameter.Name == "usd" ? 100m
+        parameter.Name is "usd" or "usdPerDay" ? 100m
         : parameter.IsOptional ? parameter.DefaultValue
         : values.First(parameter.ParameterType.IsInstanceOfType);
 
