@@ -48,3 +48,25 @@ CREATE TABLE coordination.monitor_turn (
     until_at timestamp with time zone NOT NULL,
     CONSTRAINT pk_monitor_turn PRIMARY KEY (name)
 );
+
+CREATE TABLE coordination.monitor_webhook (
+    id uuid NOT NULL,
+    receiver text NOT NULL,
+    body text NOT NULL,
+    status text NOT NULL,
+    tries integer NOT NULL,
+    created_at timestamp with time zone NOT NULL,
+    due_at timestamp with time zone NOT NULL,
+    settled_at timestamp with time zone,
+    error text,
+    CONSTRAINT monitor_webhook_pkey PRIMARY KEY (id)
+);
+CREATE INDEX ix_monitor_webhook_created_at ON coordination.monitor_webhook USING btree (created_at);
+CREATE INDEX ix_monitor_webhook_due ON coordination.monitor_webhook USING btree (status, receiver, due_at);
+
+CREATE TABLE coordination.monitor_webhook_feed (
+    receiver text NOT NULL,
+    "position" text NOT NULL,
+    moved_at timestamp with time zone NOT NULL,
+    CONSTRAINT monitor_webhook_feed_pkey PRIMARY KEY (receiver)
+);

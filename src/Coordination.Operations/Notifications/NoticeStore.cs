@@ -7,7 +7,6 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
 {
     private static readonly Sql MaxAlerts = $"500";
     private static readonly Sql MaxShown = $"200";
-    private static readonly Sql MaxAtOnce = $"50";
 
     /// <summary>Attempts after which a receiver counts as unreachable. The first ones may have hit a restart.</summary>
     private static readonly Sql UnreachableAfterTries = $"3";
@@ -109,62 +108,6 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
         yield return $"DELETE FROM coordination.monitor_quote WHERE NOT EXISTS (SELECT 1 FROM coordination.monitor_matter m WHERE m.id = matter_id)";
     }
 
-    public Task<IReadOnlyList<DueNotice>> DueAsync(CancellationToken cancellationToken) =>
-        reads.QueryAsync(
-            $"""
-            SELECT id, receiver, body, tries FROM coordination.monitor_notice WHERE status = 'waiting' AND due_at <= (SELECT {Sql.Now}) ORDER BY due_at, id LIMIT {MaxAtOnce}
-            """,
-            row => new DueNotice(row.Id("id"), row.Text("receiver"), row.Text("body"), row.Int("tries")),
-            cancellationToken
-        );
-
-    /// <summary>Counts an attempt before it is made and schedules the next. Returns false if another process has made it.</summary>
-    public async Task<bool> TryAsync(DueNotice notice, TimeSpan next, CancellationToken cancellationToken) =>
-        await units.ExecuteAsync(
-            $"""
-            UPDATE coordination.monitor_notice SET tries = tries + 1, due_at = {next:fromNow} WHERE id = {notice.Id} AND status = 'waiting' AND tries = {notice.Tries}
-            """,
-            cancellationToken
-        ) > 0;
-
-    public Task<int> DeliveredAsync(Guid id, CancellationToken cancellationToken) =>
-        units.ExecuteAsync(
-            $"UPDATE coordination.monitor_notice SET status = 'delivered', settled_at = {Sql.Now}, error = NULL WHERE id = {id} AND status <> 'delivered'",
-            cancellationToken
-        );
-
-    /// <summary>Cancels a notification whose receiver is no longer configured.</summary>
-    public Task<int> DropAsync(Guid id, CancellationToken cancellationToken) =>
-        units.ExecuteAsync(
-            $"UPDATE coordination.monitor_notice SET status = 'needless', settled_at = {Sql.Now} WHERE id = {id} AND status = 'waiting'",
-            cancellationToken
-        );
-
-    /// <summary>
-    /// Records a failed attempt, and gives the notification up if the failure is permanent or the notification is older than a day. A requested delay postpones
-    /// all notifications that wait for the receiver.
-    /// </summary>
-    public async Task FailedAsync(DueNotice notice, NoticeFailure failure, CancellationToken cancellationToken)
-    {
-        if (failure.RetryAfter is { } delay && delay > TimeSpan.Zero)
-        {
-            Sql earliest = $"{delay:fromNow}";
-            await units.ExecuteAsync(
-                $"UPDATE coordination.monitor_notice SET due_at = {earliest} WHERE receiver = {notice.Receiver} AND status = 'waiting' AND due_at < {earliest}",
-                cancellationToken
-            );
-        }
-        Sql givenUp = $"{failure.IsPermanent} OR created_at < {-Day:fromNow}";
-        await units.ExecuteAsync(
-            $"""
-            UPDATE coordination.monitor_notice SET error = {failure.Reason}, status = CASE WHEN {givenUp} THEN 'undelivered' ELSE status END,
-                settled_at = CASE WHEN {givenUp} THEN {Sql.Now} END
-            WHERE id = {notice.Id} AND status = 'waiting'
-            """,
-            cancellationToken
-        );
-    }
-
     /// <summary>Lists the latest notifications with their alerts.</summary>
     public Task<IReadOnlyList<NoticeView>> ListAsync(CancellationToken cancellationToken) =>
         reads.QueryAsync(
@@ -176,19 +119,26 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
             cancellationToken
         );
 
-    /// <summary>Lists receivers with several failed attempts, or with a notification that was given up in the last day.</summary>
-    public Task<IReadOnlyList<DeafReceiver>> DeafAsync(CancellationToken cancellationToken) =>
-        reads.QueryAsync(
-            $"""
-            SELECT n.receiver, count(*) AS notices, min(n.created_at) AS first_at, max(n.error) AS last_error FROM coordination.monitor_notice n
-            WHERE (n.status = 'waiting' AND n.tries >= {UnreachableAfterTries}) OR (n.status = 'undelivered' AND n.settled_at > (SELECT {-Day:fromNow})
-                AND NOT EXISTS (SELECT 1 FROM coordination.monitor_notice later WHERE later.receiver = n.receiver AND later.status = 'delivered'
-                    AND later.settled_at > n.settled_at))
-            GROUP BY n.receiver ORDER BY n.receiver
-            """,
+    /// <summary>Lists receivers and webhooks with several failed attempts, or with a notification that was given up in the last day.</summary>
+    public Task<IReadOnlyList<DeafReceiver>> DeafAsync(CancellationToken cancellationToken)
+    {
+        // No process settles the rows of a webhook that has been removed.
+        Sql isTried = $"n.status IN ('waiting', 'undelivered') AND n.due_at > (SELECT {-Day:fromNow})";
+        return reads.QueryAsync(
+            $"{Deaf(NoticeQueue.Alerts, $"TRUE")} UNION ALL {Deaf(NoticeQueue.Webhooks, isTried)} ORDER BY receiver",
             row => new DeafReceiver(row.Text("receiver"), (int)row.Long("notices"), row.Time("first_at"), row.TextOrNull("last_error")),
             cancellationToken
         );
+    }
+
+    private static Sql Deaf(Sql table, Sql condition) =>
+        $"""
+            SELECT n.receiver AS receiver, count(*) AS notices, min(n.created_at) AS first_at, max(n.error) AS last_error FROM {table} n
+            WHERE {condition} AND ((n.status = 'waiting' AND n.tries >= {UnreachableAfterTries}) OR (n.status = 'undelivered' AND n.settled_at > (SELECT {-Day:fromNow})
+                AND NOT EXISTS (SELECT 1 FROM {table} later WHERE later.receiver = n.receiver AND later.status = 'delivered'
+                    AND later.settled_at > n.settled_at)))
+            GROUP BY n.receiver
+            """;
 
     private static NoticeView Read(Row row)
     {

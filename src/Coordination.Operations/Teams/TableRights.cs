@@ -183,6 +183,8 @@ internal static class TableRights
         "monitor_usage_declared",
         "monitor_usage_feed",
         "monitor_usage_source",
+        "monitor_webhook",
+        "monitor_webhook_feed",
         "pending_upgrade",
         "run_chain",
         "run_child",

@@ -117,6 +117,8 @@ internal static class StoredColumns
         monitor_usage: kind name agent_type effect_class tenant run_name started_by
         monitor_usage_declared: kind name
         monitor_usage_feed: position
+        monitor_webhook: receiver body status error
+        monitor_webhook_feed: receiver position
         outbox: message_type destination endpoint content_type written_by
         pending_upgrade: feature
         retry_budget: backend worker

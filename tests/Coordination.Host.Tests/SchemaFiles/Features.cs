@@ -25,7 +25,7 @@ internal static class Features
         ["messaging"] = "*inbox* outbox redelivery coord_v1_outbox coord_v1_timers",
         ["migrations"] = "__migrations_* pending_upgrade",
         ["monitor"] = "monitor_count monitor_figure* monitor_projection monitor_run* monitor_secret",
-        ["notifications"] = "monitor_matter monitor_notice monitor_quote monitor_turn",
+        ["notifications"] = "monitor_matter monitor_notice monitor_quote monitor_turn monitor_webhook monitor_webhook_feed",
         ["registry"] = "agent_* contract_* monitor_usage* coord_v1_agents coord_v1_agent_contracts coord_v1_agent_types",
         ["runs"] =
             "run run_child run_history* run_join run_label run_rejection run_rerun run_reservation reserve_run standing_acts run_scope run_step whole_run own_child_run own_question own_rejection own_run "

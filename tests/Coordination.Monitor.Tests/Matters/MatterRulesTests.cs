@@ -116,7 +116,7 @@ public sealed class MatterRulesTests
     [Fact]
     public void A_message_is_tried_again_after_half_a_minute_and_at_least_once_an_hour()
     {
-        var pauses = Enumerable.Range(0, 40).Select(tries => MatterRules.PauseAfter(tries, new NoticeOptions())).ToList();
+        var pauses = Enumerable.Range(0, 40).Select(tries => NoticeQueue.PauseAfter(tries, new NoticeOptions())).ToList();
         (pauses[0], pauses[1], pauses[^1]).ShouldBe((TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(1), TimeSpan.FromHours(1)));
     }
 

@@ -35,7 +35,6 @@ internal static class MatterRules
     public static readonly TimeSpan OverAfter = TimeSpan.FromMinutes(2);
 
     private static readonly TimeSpan WrittenEvery = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromHours(1);
 
     /// <summary>What something is about, as it is kept.</summary>
     public static string TopicOf(Attention item) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(item.Topic)));
@@ -94,9 +93,6 @@ internal static class MatterRules
             ]
         );
     }
-
-    /// <summary>How long to wait after so many tries in vain.</summary>
-    public static TimeSpan PauseAfter(int tries, NoticeOptions options) => Doubled(options.TryAgainAfter, tries, LongestPause);
 
     private static bool Wants(NoticeReceiver receiver, Attention item) =>
         Allows(receiver.Kinds, item.Kind) && Allows(receiver.Assignees, item.Assignee) && Allows(receiver.Teams, item.Team);

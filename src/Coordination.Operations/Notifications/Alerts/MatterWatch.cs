@@ -23,6 +23,7 @@ internal sealed partial class MatterWatch(
 
     /// <summary>Notifications per receiver and round. Each can take 15 seconds, and the round must end within the lease.</summary>
     private const int MostToOne = 4;
+    private readonly NoticeQueue queue = new(NoticeQueue.Alerts, units, sender);
     private readonly string me = $"{Environment.MachineName}-{Environment.ProcessId}-{Guid.NewGuid():N}";
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -131,7 +132,7 @@ internal sealed partial class MatterWatch(
 
     private async Task PostAsync(CancellationToken cancellationToken)
     {
-        var due = await store.DueAsync(cancellationToken);
+        var due = await queue.DueAsync(receiver: null, cancellationToken);
         // In parallel, so that a slow receiver does not delay the others.
         await Task.WhenAll(
             due.GroupBy(notice => notice.Receiver).Select(group => PostAsync(group.Key, [.. group.Take(MostToOne)], cancellationToken))
@@ -145,17 +146,11 @@ internal sealed partial class MatterWatch(
         {
             if (receiver is null)
             {
-                await store.DropAsync(notice.Id, cancellationToken);
+                await queue.DropAsync(notice.Id, cancellationToken);
                 continue;
             }
-            if (!await store.TryAsync(notice, MatterRules.PauseAfter(notice.Tries, options.Notices), cancellationToken))
+            if (await queue.PostAsync(receiver, notice, options.Notices, cancellationToken) is not { } failure)
                 continue;
-            if (await sender.SendAsync(receiver, notice.Id, notice.Body, cancellationToken) is not { } failure)
-            {
-                await store.DeliveredAsync(notice.Id, CancellationToken.None);
-                continue;
-            }
-            await store.FailedAsync(notice, failure, CancellationToken.None);
             LogUndelivered(name, notice.Tries + 1, failure.Reason);
             // This receiver's other notifications wait for a later round.
             return;
