@@ -9,6 +9,7 @@ public sealed class Every_package(Feed feed)
     [
         "Coordination",
         "Coordination.AgentFramework",
+        "Coordination.Api",
         "Coordination.AspNetCore",
         "Coordination.Client",
         "Coordination.Contracts",

@@ -11,6 +11,7 @@ internal static class AffectedTests
     {
         ["AgentFramework"] = ["Models"],
         ["Analyzers"] = ["EndToEnd"],
+        ["Api"] = ["Api", "Mcp.Server"],
         ["AspNetCore"] = ["Monitor"],
         ["Claims"] = ["Claims", "Host"],
         ["Client"] = ["Workers", "Sagas"],

@@ -26,4 +26,12 @@ public sealed partial class RunClient
         ConversationRules.CheckName(key, nameof(key));
         return new(this, units, submissions, agent, new ConversationKey(CurrentStep.TenantOf(tenant), agent.AgentType, key), plan);
     }
+
+    /// <summary>Stores a turn whose plan the caller has built, and returns its run.</summary>
+    internal Task<Guid> SubmitTurnAsync(
+        NewTurn turn,
+        Contracts.V1.RunPlan plan,
+        SubmitOptions options,
+        CancellationToken cancellationToken
+    ) => submissions.SubmitTurnAsync(turn, plan, options, cancellationToken);
 }

@@ -1,3 +1,4 @@
+using Coordination.Api;
 using Coordination.Mcp.Server;
 
 namespace Coordination.Host.Settings;

@@ -17,5 +17,5 @@ internal static class BearerTokens
         bearer.TokenValidationParameters.NameClaimType = "preferred_username";
     }
 
-    public static string? SubjectOf(ClaimsPrincipal user) => (user.FindFirst("sub") ?? user.FindFirst(ClaimTypes.NameIdentifier))?.Value;
+    public static string? SubjectOf(ClaimsPrincipal user) => Caller.SubjectOf(user);
 }

@@ -28,14 +28,18 @@ public static class McpToolServerExtensions
         if (faults.Count > 0)
             throw new ArgumentException(string.Join('\n', faults), nameof(configure));
 
-        services.TryAddSingleton(TimeProvider.System);
-        services.AddRunClient();
-        services.AddOperationsSchema();
-        services.TryAddSingleton<MonitorOptions>();
-        services.TryAddSingleton<Reads>();
-        services.AddSingleton(options).AddSingleton<McpGate>().AddSingleton<ToolRunReads>().AddSingleton<McpHandlers>();
-        services.AddSingleton(all => new ToolCatalog(tools, all.GetRequiredService<Reads>()));
-        services.AddSingleton(all => ActivatorUtilities.CreateInstance<ToolRuns>(all, options.MaxWaitingCalls));
+        services.AddToolRunReads().AddSingleton(options).AddSingleton<McpGate>();
+        services.AddSingleton(all =>
+        {
+            // The HTTP API of the same application has other entries and limits.
+            var catalog = new ToolCatalog([.. tools.Where(tool => !tool.IsConversation)], all.GetRequiredService<Reads>());
+            var waits = new WaitLimit(options.MaxWaitingCalls, options.MaxWaitingCalls);
+            return ActivatorUtilities.CreateInstance<McpHandlers>(
+                all,
+                catalog,
+                ActivatorUtilities.CreateInstance<ToolRuns>(all, catalog, waits)
+            );
+        });
         services.AddHttpContextAccessor().AddWebEncoders();
         services.AddMcpServer().WithHttpTransport(transport => transport.Stateless = true);
         services.AddOptions<McpServerOptions>().Configure<McpHandlers>((server, handlers) => handlers.Configure(server));

@@ -55,7 +55,7 @@ internal sealed class McpHandlers(ToolCatalog catalog, ToolRuns runs, IHttpConte
         IReadOnlyList<ResolvedTool> listed;
         try
         {
-            listed = await catalog.ResolveAsync(tool => viewer.Is(tool.Role), cancellationToken);
+            listed = await catalog.ResolveAsync(tool => tool.Admits(viewer), cancellationToken);
         }
         catch (Exception error) when (Outage.Is(error))
         {
@@ -106,7 +106,7 @@ internal sealed class McpHandlers(ToolCatalog catalog, ToolRuns runs, IHttpConte
             {
                 var id =
                     (arguments.TryGetValue("runId", out var given) ? given.AsString() : null)
-                    ?? throw new ToolRefusal("The argument runId is missing.");
+                    ?? throw new ToolRefusal(RefusalCode.InvalidRequest, "The argument runId is missing.");
                 if (name == ServedTool.Status)
                     return McpResults.Result(await runs.StateAsync(caller, id, ServedTool.LongestWait, cancellationToken));
                 await runs.CancelAsync(caller, id, cancellationToken);
@@ -118,7 +118,7 @@ internal sealed class McpHandlers(ToolCatalog catalog, ToolRuns runs, IHttpConte
                 ?? throw new McpProtocolException($"Unknown tool: '{Text.Bounded(name ?? "", 100)}'.", McpErrorCode.InvalidParams);
             var asTask = IsCurrent(request.JsonRpcRequest) && DeclaresTasks(request.JsonRpcRequest);
             var wait = tool.Wait ?? (asTask ? TimeSpan.Zero : ServedTool.LongestWait);
-            var run = await runs.StartAsync(caller, tool, arguments, wait, cancellationToken);
+            var run = await runs.StartAsync(caller, tool, RequestOf(arguments), wait, cancellationToken);
             if (!asTask || (run.Outcome is not null && wait > TimeSpan.Zero))
                 return McpResults.Result(run);
             return ResultOrAlternate<CallToolResult>.FromAlternate(McpResults.Created(run), McpTasksJsonContext.Default.CreateTaskResult);
@@ -128,6 +128,17 @@ internal sealed class McpHandlers(ToolCatalog catalog, ToolRuns runs, IHttpConte
             return McpResults.Error(error is ToolRefusal ? error.Message : Unavailable);
         }
     }
+
+    private static ToolRequest RequestOf(IDictionary<string, JsonElement> arguments) =>
+        new(
+            arguments.TryGetValue(ResolvedTool.RequestKey, out var key) && key.ValueKind != JsonValueKind.Null
+                ? key.AsString()
+                : ToolRequest.NewKey(),
+            ToolJson.Of(arguments.Where(member => member.Key != ResolvedTool.RequestKey).ToDictionary(StringComparer.Ordinal))
+        )
+        {
+            InputWithKey = ToolJson.Of(arguments),
+        };
 
     private async Task<JsonObject> GetAsync(JsonRpcRequest request, string? id, CancellationToken cancellationToken)
     {

@@ -39,7 +39,7 @@ internal static class QuestionForm
             return null;
         var answer = IsPlain(question) ? response.At("content").At(Plain) : response.At("content");
         return answer.ValueKind is JsonValueKind.Undefined or JsonValueKind.Null
-            ? throw new ToolRefusal("The response has no answer, so the question stays open.")
+            ? throw new ToolRefusal(RefusalCode.InvalidAnswer, "The response has no answer, so the question stays open.")
             : answer;
     }
 

@@ -7,8 +7,6 @@ namespace Coordination.Mcp.Server;
 internal static class ToolSchemas
 {
     private const string Original = "coordination.input";
-    private static readonly string[] SchemaMaps = ["properties", "patternProperties", "dependentSchemas", "$defs", "definitions"];
-    private static readonly string[] Values = ["const", "enum", "default", "examples"];
     private static readonly string[] Branches = ["anyOf", "oneOf", "allOf"];
 
     /// <summary>Returns the input schema with the type <c>object</c> and the argument <c>requestKey</c>.</summary>
@@ -17,11 +15,11 @@ internal static class ToolSchemas
         var schema = tool.Input ?? default;
         // The root gains a member and loses "null", so recursive references must lead to an unchanged copy.
         var refers = false;
-        var root = Rebased(JsonShape.Resolved(schema, schema), $"#/$defs/{Original}", ref refers) as JsonObject ?? [];
+        var root = SchemaCopy.Rebased(JsonShape.Resolved(schema, schema), $"#/$defs/{Original}", ref refers) as JsonObject ?? [];
         if (refers)
         {
             root.Remove("definitions");
-            root["$defs"] = new JsonObject { [Original] = Rebased(schema, $"#/$defs/{Original}", ref refers) };
+            root["$defs"] = new JsonObject { [Original] = SchemaCopy.Rebased(schema, $"#/$defs/{Original}", ref refers) };
         }
         root["type"] = "object";
         if (root["required"] is not JsonArray required || required.Any(name => name?.GetValueKind() != JsonValueKind.String))
@@ -56,7 +54,7 @@ internal static class ToolSchemas
         {
             runId = new { type = "string" },
             status = new { type = "string", @enum = (string[])["running", "completed", "partial", "failed", "cancelled", "expired"] },
-            output = Rebased(output ?? default, "#/properties/output", ref refers) ?? new JsonObject(),
+            output = SchemaCopy.Rebased(output ?? default, "#/properties/output", ref refers) ?? new JsonObject(),
             missing = new
             {
                 type = "array",
@@ -72,30 +70,5 @@ internal static class ToolSchemas
                 required = (string[])["runId", "status"],
             }
         );
-    }
-
-    /// <summary>Copies a schema for another position in a document. References to other documents are dropped, because clients must not fetch them.</summary>
-    private static JsonNode? Rebased(JsonElement schema, string position, ref bool refers, bool isMap = false)
-    {
-        if (schema.ValueKind == JsonValueKind.Array)
-        {
-            var items = new JsonArray();
-            foreach (var item in schema.EnumerateArray())
-                items.Add(Rebased(item, position, ref refers));
-            return items;
-        }
-        if (schema.ValueKind != JsonValueKind.Object)
-            return schema.ValueKind == JsonValueKind.Undefined ? null : JsonValue.Create(schema);
-        var copy = new JsonObject();
-        foreach (var (name, value) in schema.EnumerateObject().Select(member => (member.Name, member.Value)))
-        {
-            if (!isMap && name == "$ref" && value.AsString() is ['#', .. var pointer] && pointer is "" or ['/', ..])
-                (copy[name], refers) = (position + pointer, true);
-            else if (!isMap && Values.Contains(name))
-                copy[name] = JsonNode.Parse(value.GetRawText());
-            else if (isMap || name is not ("$ref" or "$id" or "$schema"))
-                copy[name] = Rebased(value, position, ref refers, !isMap && SchemaMaps.Contains(name));
-        }
-        return copy;
     }
 }

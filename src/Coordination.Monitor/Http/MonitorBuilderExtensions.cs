@@ -1,3 +1,4 @@
+using Coordination.AspNetCore;
 using Coordination.Monitor;
 using Microsoft.AspNetCore.Hosting;
 
@@ -21,7 +22,7 @@ public static class MonitorBuilderExtensions
             // The mapping checks this too, but only after agents have started.
             new Admission(options, builder.Environment).ThrowIfOpen();
         });
-        var mapping = new DefaultMapping();
+        var mapping = new DefaultMapping<MonitorOptions>(routes => routes.MapCoordinationMonitor());
         builder.Services.AddRoutingCore().AddSingleton(mapping).AddSingleton<IStartupFilter>(mapping);
         return builder;
     }

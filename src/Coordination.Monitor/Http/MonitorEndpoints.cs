@@ -1,3 +1,4 @@
+using Coordination.AspNetCore;
 using Coordination.Monitor;
 
 namespace Microsoft.AspNetCore.Builder;
@@ -15,7 +16,7 @@ public static class MonitorEndpoints
                 "The monitor's services are missing: call services.AddCoordinationMonitor() before the application is built."
             );
         app.ServiceProvider.GetRequiredService<Admission>().ThrowIfOpen();
-        app.ServiceProvider.GetService<DefaultMapping>()?.IsMapped = true;
+        app.ServiceProvider.GetService<DefaultMapping<MonitorOptions>>()?.IsMapped = true;
 
         var all = app.MapGroup(prefix.TrimEnd('/'));
         if (options.Policy is { } policy)

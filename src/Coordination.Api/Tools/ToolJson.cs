@@ -2,7 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Coordination.Mcp.Server;
+namespace Coordination.Api;
 
 internal static class ToolJson
 {

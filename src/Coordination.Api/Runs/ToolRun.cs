@@ -1,14 +1,21 @@
 using System.Text.Json;
+using Coordination.Workers;
 
-namespace Coordination.Mcp.Server;
+namespace Coordination.Api;
 
 /// <summary>A caller's run.</summary>
 internal sealed record ToolRun(Guid Id, string Tenant, string Requester, string? Scope, DateTimeOffset AcceptedAt, DateTimeOffset? EndedAt)
 {
+    /// <summary>The name of its plan. For a run of the HTTP API, that is the name of its entry.</summary>
+    public string Name { get; init; } = "";
+
+    /// <summary>As <see cref="RunInfo.Status"/>.</summary>
+    public string Status { get; init; } = RunInfo.Running;
+
     /// <summary>How long after its acceptance the run is certain to be retained.</summary>
     public TimeSpan Retained { get; init; }
 
-    /// <summary>The open questions that a client may see.</summary>
+    /// <summary>The open questions that the caller may see. Over HTTP, these are those that it may answer.</summary>
     public IReadOnlyList<RunQuestion> Questions { get; init; } = [];
 
     /// <summary>Whether any question is open, including those that only the monitor shows.</summary>
@@ -21,9 +28,16 @@ internal sealed record ToolRun(Guid Id, string Tenant, string Requester, string?
 /// <summary>An open question of an agent.</summary>
 /// <param name="Key">Identifies the question to the client. It is different each time that the question is asked.</param>
 /// <param name="StepId">The step that asks.</param>
-/// <param name="Text">The agent's text.</param>
+/// <param name="Text">The agent's text, followed by the subject.</param>
 /// <param name="Asked">Its id and the schema of its answer.</param>
-internal sealed record RunQuestion(string Key, string StepId, string Text, StepQuestion Asked);
+internal sealed record RunQuestion(string Key, string StepId, string Text, StepQuestion Asked)
+{
+    /// <summary>The run that asks, which may be a child run.</summary>
+    public Guid RunId => Open.RunId;
+
+    /// <summary>The question with its text and its subject apart, and its deadline.</summary>
+    public required Workers.OpenQuestion Open { get; init; }
+}
 
 /// <summary>How a run ended.</summary>
 /// <param name="Status">The run's final status.</param>
@@ -31,6 +45,9 @@ internal sealed record RunQuestion(string Key, string StepId, string Text, StepQ
 /// <param name="Error">Why the call did not succeed; null if it did.</param>
 internal sealed record RunOutcome(string Status, JsonElement? Output, string? Error)
 {
+    public string? Reason { get; init; }
+    public string? FailedStep { get; init; }
+
     /// <summary>What the output lacks although the run has completed.</summary>
     public IReadOnlyList<string> Missing { get; init; } = [];
 }

@@ -5,7 +5,7 @@ using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
 
-namespace Coordination.Mcp.Server;
+namespace Coordination.Api;
 
 /// <summary>Reads the runs behind tool calls. It checks no permissions.</summary>
 internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFactory units, RunsOptions? host = null)
@@ -14,6 +14,7 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
 
     private readonly TimeSpan keepEnded = (host ?? new RunsOptions()).KeepEnded;
     private readonly RunQueries queries = new(units);
+    private readonly RunTreeQueries trees = new(units);
     private readonly AnswerClaims claims = new(units);
     private byte[]? secret;
 
@@ -30,7 +31,7 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
     public Task<ToolRun?> FindAsync(Guid id, CancellationToken cancellationToken) =>
         reads.FindAsync(
             $"""
-            SELECT tenant, requester, business_scope, accepted_at, ended_at, COALESCE(ended_at, {Sql.Now}) AS ended_or_now
+            SELECT tenant, name, status, requester, business_scope, accepted_at, ended_at, COALESCE(ended_at, {Sql.Now}) AS ended_or_now
             FROM coordination.coord_v1_runs WHERE run_id = {id} AND joined_run_id IS NULL
             """,
             row => new ToolRun(
@@ -42,10 +43,44 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
                 row.TimeOrNull("ended_at")
             )
             {
+                Name = row.Text("name"),
+                Status = row.Text("status"),
                 Retained = row.Time("ended_or_now") - row.Time("accepted_at") + keepEnded,
             },
             cancellationToken
         );
+
+    /// <summary>Also finds a conversation's turn that is stored, but that no host has accepted yet.</summary>
+    public async Task<ToolRun?> FindRunOrTurnAsync(Guid id, CancellationToken cancellationToken) =>
+        await FindAsync(id, cancellationToken)
+        ?? await FindUnacceptedTurnAsync(id, cancellationToken)
+        // A host may have accepted the turn between the two queries.
+        ?? await FindAsync(id, cancellationToken);
+
+    public Task<ToolRun?> FindUnacceptedTurnAsync(Guid id, CancellationToken cancellationToken) =>
+        reads.FindAsync(
+            $"""
+            SELECT c.tenant, t.submission, t.sent_at FROM coordination.conversation_turn t JOIN coordination.conversation c ON c.id = t.conversation_id
+            WHERE t.run_id = {id} AND t.status = 'open' AND NOT t.admitted AND t.submission IS NOT NULL AND c.team = ''
+            """,
+            row =>
+            {
+                var submission = UntrustedJson.Parse(Encoding.UTF8.GetBytes(row.Text("submission"))) ?? default;
+                return new ToolRun(id, row.Text("tenant"), submission.At("requester").AsString() ?? "", null, row.Time("sent_at"), null)
+                {
+                    Name = submission.At("plan").At("name").AsString() ?? "",
+                };
+            },
+            cancellationToken
+        );
+
+    /// <summary>Returns the root of a run's tree.</summary>
+    public async Task<ToolRun?> FindRootAsync(Guid id, CancellationToken cancellationToken) =>
+        await FindAsync((await trees.RootsAsync([id], cancellationToken)).GetValueOrDefault(id, id), cancellationToken);
+
+    /// <summary>Returns what a run and its child runs have cost so far.</summary>
+    public async Task<Spend> CostAsync(Guid id, CancellationToken cancellationToken) =>
+        (await queries.FindAsync(id, cancellationToken))?.Cost.Total ?? Spend.None;
 
     /// <summary>Returns why a run that is not accepted never will be, ignoring rejections up to <paramref name="after"/>. Null if it may still be.</summary>
     public async Task<string?> RejectionAsync(Guid id, DateTimeOffset? after, CancellationToken cancellationToken)
@@ -59,12 +94,14 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
     public async Task<DateTimeOffset?> LastRejectedAsync(Guid id, CancellationToken cancellationToken) =>
         (await queries.EarlierAsync(id, cancellationToken)).RefusedAt;
 
-    public async Task<ToolRun> WithQuestionsAsync(ToolRun run, CancellationToken cancellationToken)
+    /// <summary>Adds the open questions, except the library's own.</summary>
+    public async Task<ToolRun> WithQuestionsAsync(ToolRun run, bool withChildRuns, CancellationToken cancellationToken)
     {
         var (questions, needsPerson) = (new List<RunQuestion>(), false);
-        foreach (var open in await runs.GetQuestionsAsync(run.Id, cancellationToken))
+        var all = withChildRuns ? runs.GetTreeQuestionsAsync(run.Id, cancellationToken) : runs.GetQuestionsAsync(run.Id, cancellationToken);
+        foreach (var open in await all)
         {
-            var asked = await StepQuestion.OfAsync(reads, run.Id, open.StepId, cancellationToken);
+            var asked = await StepQuestion.OfAsync(reads, open.RunId, open.StepId, cancellationToken);
             if (asked?.QuestionId != open.QuestionId || await claims.IsTakenAsync(asked.Subject, cancellationToken))
                 continue;
             needsPerson = true;
@@ -76,13 +113,16 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
                         open.Subject is null ? open.Question : $"{open.Question}\n\n{QuestionValue.TextOf(open.Subject)}",
                         asked
                     )
+                    {
+                        Open = open,
+                    }
                 );
         }
         return run with { Questions = questions, NeedsPerson = needsPerson };
     }
 
-    /// <summary>Returns how an ended run ended; null if it has been deleted since.</summary>
-    public async Task<RunOutcome?> OutcomeAsync(Guid id, CancellationToken cancellationToken)
+    /// <summary>Returns how an ended run ended; null if it has been deleted since. The detail of a failure can quote any error of an agent.</summary>
+    public async Task<RunOutcome?> OutcomeAsync(Guid id, bool withDetail, CancellationToken cancellationToken)
     {
         var run = await queries.FindAsync(id, cancellationToken);
         // Measure before loading: outputs may have up to 64 MB.
@@ -108,12 +148,20 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
             {
                 Missing = run.Missing,
             },
-            _ => new RunOutcome(run.Status, run.Outputs.Count > 0 ? ToolJson.Of(run.Outputs) : null, Failure(run)),
+            _ => new RunOutcome(
+                run.Status,
+                run.Outputs.Count > 0 ? ToolJson.Of(run.Outputs) : null,
+                Failure(withDetail ? run : run with { Detail = null, NotCompensated = [], StandingActs = [] })
+            )
+            {
+                Reason = run.Reason,
+                FailedStep = run.FailedStep,
+            },
         };
     }
 
-    /// <summary>The library asks these to protect against a model's mistakes, and an MCP client may let a model answer.</summary>
-    private static bool IsSafeguard(string questionId) =>
+    /// <summary>The library asks these to protect against a model's mistakes, and a client may let a model answer.</summary>
+    public static bool IsSafeguard(string questionId) =>
         questionId.StartsWith(InputRequired.EffectQuestion, StringComparison.Ordinal)
         || questionId.StartsWith(ReplayGuard.QuestionPrefix, StringComparison.Ordinal)
         || questionId.StartsWith(Nondeterminism.QuestionPrefix, StringComparison.Ordinal)

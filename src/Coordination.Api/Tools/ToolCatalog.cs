@@ -3,12 +3,20 @@ using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 
-namespace Coordination.Mcp.Server;
+namespace Coordination.Api;
 
 /// <summary>The listed tools, completed with the schemas that their agents have announced.</summary>
 internal sealed class ToolCatalog(IReadOnlyList<ServedTool> tools, Reads reads)
 {
+    public IReadOnlyList<ServedTool> Tools => tools;
+
     public ServedTool? Find(string? name) => tools.FirstOrDefault(tool => tool.Name == name);
+
+    /// <exception cref="ToolRefusal">There is no such entry.</exception>
+    public ServedTool Get(string? name) => Find(name) ?? throw new ToolRefusal(RefusalCode.NotFound, "There is no such agent.");
+
+    public async Task<ResolvedTool> ResolveAsync(ServedTool tool, CancellationToken cancellationToken) =>
+        (await ResolveAsync(one => ReferenceEquals(one, tool), cancellationToken))[0];
 
     /// <summary>Reads the registry on every call, so that a deployment of an agent shows at once on all hosts.</summary>
     public async Task<IReadOnlyList<ResolvedTool>> ResolveAsync(Func<ServedTool, bool> filter, CancellationToken cancellationToken)
@@ -93,7 +101,7 @@ internal sealed class ToolCatalog(IReadOnlyList<ServedTool> tools, Reads reads)
 /// <summary>A tool with the schemas that apply to it now. A null schema allows everything.</summary>
 internal sealed record ResolvedTool(ServedTool Tool, JsonElement? Input, JsonElement? Output)
 {
-    /// <summary>The argument that makes a call safe to repeat.</summary>
+    /// <summary>The argument that makes an MCP call safe to repeat.</summary>
     public const string RequestKey = "requestKey";
 
     /// <summary>Why the tool cannot be called; null if it can.</summary>
@@ -104,24 +112,22 @@ internal sealed record ResolvedTool(ServedTool Tool, JsonElement? Input, JsonEle
         Input is { } schema && JsonShape.Resolved(schema, schema).At("properties").At(RequestKey).ValueKind != JsonValueKind.Undefined;
 
     /// <summary>Validates the arguments of a call, and returns its plan.</summary>
+    /// <param name="arguments">Any JSON value.</param>
+    /// <param name="name">What the protocol calls them: <c>arguments</c> or <c>input</c>.</param>
     /// <exception cref="ToolRefusal">The tool is unavailable, or the arguments are invalid.</exception>
-    public RunPlan PlanFor(IDictionary<string, JsonElement> given)
+    public RunPlan PlanFor(JsonElement arguments, string name)
     {
         if (Fault is not null)
-            throw new ToolRefusal(Fault);
-        var arguments = ToolJson.Of(
-            given.Where(member => member.Key != RequestKey || TakesRequestKey).ToDictionary(StringComparer.Ordinal)
-        );
-        return Problems(arguments) is { Count: > 0 } problems
-            ? throw new ToolRefusal(
-                $"The arguments are invalid. {string.Join(" ", problems.Take(10).Select(problem => $"{problem.Path}: {problem.Message}"))}"
-            )
+            throw new ToolRefusal(RefusalCode.Rejected, Fault);
+        return Problems(arguments, name) is { Count: > 0 } problems
+            ? throw ToolRefusal.Invalid(name, string.Join(" ", problems.Take(10).Select(problem => $"{problem.Path}: {problem.Message}")))
             : Tool.PlanFor(arguments);
     }
 
-    private IReadOnlyList<ShapeProblem> Problems(JsonElement arguments) =>
-        Tool.InputSchema is { } own
-            ? new JsonShapeCheck(own, allowUnknownMembers: false, SchemaConstraints.Violation).Run(arguments, "arguments")
-        : Input is { } announced ? JsonShape.Problems(announced, arguments, "arguments")
+    private IReadOnlyList<ShapeProblem> Problems(JsonElement arguments, string name) =>
+        arguments.ValueKind != JsonValueKind.Object ? [new ShapeProblem(name, "It must be an object.")]
+        : Tool.InputSchema is { } own
+            ? new JsonShapeCheck(own, allowUnknownMembers: false, SchemaConstraints.Violation).Run(arguments, name)
+        : Input is { } announced ? JsonShape.Problems(announced, arguments, name)
         : [];
 }

@@ -3,7 +3,7 @@ using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Mcp.Server;
+namespace Coordination.Api;
 
 /// <summary>The identity of a call and of its run. Pure.</summary>
 /// <param name="Key">The caller's request key, or a new one.</param>
@@ -15,18 +15,23 @@ internal sealed record ToolCall(string Key, Guid RunId, string Scope, string Ten
     public const int MaxKeyLength = 200;
 
     /// <exception cref="ToolRefusal">The tenant or the key is invalid.</exception>
-    public static ToolCall Of(Caller caller, string tool, IDictionary<string, JsonElement> given, byte[] secret)
+    public static ToolCall Of(Caller caller, string tool, ToolRequest request, byte[] secret)
     {
-        var tenant =
-            caller.Tenant ?? throw new ToolRefusal($"Your token has several tenants. Name one in the HTTP header {Caller.TenantHeader}.");
-        var key =
-            given.TryGetValue(ResolvedTool.RequestKey, out var named) && named.ValueKind != JsonValueKind.Null
-                ? named.AsString()
-                : $"{Guid.NewGuid():N}";
+        var (tenant, key, protocol) = (caller.RequireTenant(), request.Key, caller.Viewer.Via);
         if (key is not { Length: > 0 and <= MaxKeyLength })
-            throw new ToolRefusal($"{ResolvedTool.RequestKey} must be a string of 1 to {MaxKeyLength} characters.");
-        var arguments = ToolJson.Of(given.Where(member => member.Key != ResolvedTool.RequestKey).ToDictionary(StringComparer.Ordinal));
-        var id = HMACSHA256.HashData(secret, JsonSerializer.SerializeToUtf8Bytes(new[] { "mcp", tenant, caller.Requester, tool, key }));
+            throw new ToolRefusal(RefusalCode.InvalidRequest, $"{caller.KeyName} must be a string of 1 to {MaxKeyLength} characters.");
+        var labels = request.Labels.Select(label => $"{label.Key}={label.Value}").Order(StringComparer.Ordinal);
+        var arguments = caller.IsMcp
+            ? request.Input
+            : ToolJson.Of(
+                new
+                {
+                    request.Input,
+                    labels,
+                    startAt = request.StartAt?.UtcTicks,
+                }
+            );
+        var id = HMACSHA256.HashData(secret, JsonSerializer.SerializeToUtf8Bytes(new[] { protocol, tenant, caller.Requester, tool, key }));
         // Version 8 and the variant of RFC 9562.
         (id[6], id[8]) = ((byte)((id[6] & 0x0F) | 0x80), (byte)((id[8] & 0x3F) | 0x80));
         var runId = new Guid(id.AsSpan(0, 16), bigEndian: true);
@@ -46,6 +51,6 @@ internal sealed record ToolCall(string Key, Guid RunId, string Scope, string Ten
                 ],
             }
         );
-        return new ToolCall(key, runId, $"mcp/{hash[..32]}", tenant);
+        return new ToolCall(key, runId, $"{protocol}/{hash[..32]}", tenant);
     }
 }

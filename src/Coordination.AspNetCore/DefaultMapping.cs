@@ -1,10 +1,14 @@
 using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
 
-namespace Coordination.Monitor;
+namespace Coordination.AspNetCore;
 
-/// <summary>Maps the monitor once the application has built its pipeline, unless the application has mapped it.</summary>
-internal sealed class DefaultMapping : IStartupFilter
+/// <summary>Maps a feature once the application has built its pipeline, unless the application has mapped it.</summary>
+/// <typeparam name="TOptions">Tells the features apart.</typeparam>
+internal sealed class DefaultMapping<TOptions>(Action<IEndpointRouteBuilder> map) : IStartupFilter
 {
     // UseRouting sets this property, and UseEndpoints adds to the routes that it holds.
     private const string Routes = "__EndpointRouteBuilder";
@@ -17,7 +21,7 @@ internal sealed class DefaultMapping : IStartupFilter
             next(app);
             if (IsMapped)
                 return;
-            // The monitor joins the application's routes if it has any, because a fallback route would otherwise take the monitor's requests.
+            // The feature joins the application's routes if it has any, because a fallback route would otherwise take its requests.
             if (!app.Properties.ContainsKey(Routes))
             {
                 app.UseRouting();
@@ -27,6 +31,6 @@ internal sealed class DefaultMapping : IStartupFilter
                 )
                     app.UseAuthorization();
             }
-            app.UseEndpoints(routes => routes.MapCoordinationMonitor());
+            app.UseEndpoints(map);
         };
 }

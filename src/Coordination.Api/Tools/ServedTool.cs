@@ -1,9 +1,9 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
 
-namespace Coordination.Mcp.Server;
+namespace Coordination.Api;
 
-/// <summary>A tool as the operator's file lists it.</summary>
+/// <summary>An entry of the operator's file: a tool of the MCP server, or an agent of the HTTP API.</summary>
 internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
 {
     public const string Status = "run_status";
@@ -14,8 +14,25 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
     /// <summary>Whether the plan is a single step whose input is the arguments.</summary>
     public bool IsAgent { get; init; }
 
-    /// <summary>The role that a caller needs.</summary>
-    public MonitorRole Role { get; init; }
+    /// <summary>The role that a caller needs. Null admits every authenticated caller.</summary>
+    public MonitorRole? Role { get; init; }
+
+    /// <summary>Prefixes of the ids of the questions that a caller may answer without the role <c>approver</c>.</summary>
+    public IReadOnlyList<string> CallerAnswers { get; init; } = [];
+
+    /// <summary>The names of the messages that a caller may send to its runs.</summary>
+    public IReadOnlyList<string> Messages { get; init; } = [];
+
+    /// <summary>Whether callers send turns to conversations instead of starting runs.</summary>
+    public bool IsConversation { get; init; }
+
+    /// <summary>Whether a conversation's key means the same conversation for all callers of a tenant.</summary>
+    public bool SharedKeys { get; init; }
+
+    /// <summary>Null unless the chat protocols are served.</summary>
+    public ChatPointers? Chat { get; init; }
+
+    public JsonElement? Webhook { get; init; }
 
     /// <summary>How long a call waits for the result. Null means the default for the kind of client.</summary>
     public TimeSpan? Wait { get; init; }
@@ -23,6 +40,8 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
     public JsonElement? InputSchema { get; init; }
     public JsonElement? OutputSchema { get; init; }
     public IReadOnlyList<ArgumentBinding> Bindings { get; init; } = [];
+
+    public bool Admits(Viewer viewer) => Role is not { } role || viewer.Is(role);
 
     /// <summary>Returns the plan for a call. Arguments become values in the inputs of steps, and nothing else.</summary>
     public RunPlan PlanFor(JsonElement arguments) =>
@@ -42,6 +61,9 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
         return JsonSerializer.SerializeToElement(members, ToolJson.Options);
     }
 }
+
+/// <summary>JSON pointers to the user's text in an agent's input, and to the reply in its output.</summary>
+internal sealed record ChatPointers(string Text, string Reply);
 
 /// <summary>Sets a member of a step's input to the argument at a JSON pointer.</summary>
 internal sealed record ArgumentBinding(string Step, string Member, string Pointer);

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Coordination.Mcp.Server;
+namespace Coordination.Api;
 
 /// <summary>Maps paths such as <c>tools[1].name</c> to the lines of a JSON file.</summary>
 internal sealed class JsonLines

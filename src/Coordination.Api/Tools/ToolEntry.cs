@@ -4,11 +4,13 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Mcp.Server;
+namespace Coordination.Api;
 
 /// <summary>Reads and validates one tool of the operator's file.</summary>
 internal static class ToolEntry
 {
+    public const string AnyCaller = "authenticated";
+
     public static readonly string[] Members =
     [
         "name",
@@ -23,12 +25,18 @@ internal static class ToolEntry
         "budget",
         "deadlineMs",
         "waitMs",
+        "callerAnswers",
+        "messages",
+        "conversation",
+        "sharedKeys",
+        "chat",
+        "webhook",
     ];
 
     private static readonly string[] PlanLimits = ["budget", "deadlineMs"];
     private static readonly JsonElement NoArguments = ToolJson.Of(new { type = "object", additionalProperties = false });
-    private static readonly OrderedDictionary<string, MonitorRole> Roles = new(
-        MonitorRoles.All.Select(role => KeyValuePair.Create(MonitorRoles.NameOf(role), role)),
+    private static readonly OrderedDictionary<string, MonitorRole?> Roles = new(
+        [.. MonitorRoles.All.Select(role => new KeyValuePair<string, MonitorRole?>(MonitorRoles.NameOf(role), role)), new(AnyCaller, null)],
         StringComparer.Ordinal
     );
 
@@ -62,7 +70,7 @@ internal static class ToolEntry
             entry.Fault(isAgent ? "arguments" : "contract", isAgent ? "applies only to a plan" : "applies only to agentType");
         if (PlanOf(entry, IsName(name) ? name : "tool", problems) is not { } plan)
             return null;
-        return new ServedTool(name, description, plan)
+        var tool = new ServedTool(name, description, plan)
         {
             IsAgent = isAgent,
             Role = role,
@@ -71,6 +79,32 @@ internal static class ToolEntry
             OutputSchema = entry.Json("outputSchema"),
             Bindings = isAgent ? [] : Bindings(entry, plan, input ?? NoArguments),
         };
+        return WithHttpMembers(tool, entry);
+    }
+
+    private static ServedTool WithHttpMembers(ServedTool tool, StrictObject entry)
+    {
+        var chat = entry.OptionalObject("chat", "the pointers of a chat", ["text", "reply"]);
+        tool = tool with
+        {
+            CallerAnswers = entry.Texts("callerAnswers"),
+            Messages = entry.Texts("messages"),
+            IsConversation = entry.Flag("conversation") || chat is not null,
+            SharedKeys = entry.Flag("sharedKeys"),
+            Chat = chat is null ? null : new ChatPointers(chat.RequiredText("text"), chat.RequiredText("reply")),
+            Webhook = entry.Json("webhook"),
+        };
+        if (tool.Messages.Any(name => !IsName(name) || name.Any(char.IsAsciiLetterUpper)))
+            entry.Fault("messages", "must list names of 1 to 64 of the characters a-z 0-9 _ -");
+        if (tool is { IsConversation: true, IsAgent: false })
+            entry.Fault(chat is null ? "conversation" : "chat", "applies only to agentType");
+        if (tool is { SharedKeys: true, IsConversation: false })
+            entry.Fault("sharedKeys", "applies only to a conversation");
+        if (tool.Chat is { } pointers && (pointers.Text.Length == 0 || JsonPointer.Fault(pointers.Text) is not null))
+            entry.Fault("chat.text", "must be a JSON pointer to a member of the input, such as \"/prompt\"");
+        if (tool.Chat is not null && JsonPointer.Fault(tool.Chat.Reply) is not null)
+            entry.Fault("chat.reply", "must be a JSON pointer into the output, such as \"/text\"");
+        return tool;
     }
 
     private static bool IsName(string name) =>

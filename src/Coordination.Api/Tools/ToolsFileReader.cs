@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 
-namespace Coordination.Mcp.Server;
+namespace Coordination.Api;
 
 /// <summary>Reads the file that lists the tools, and reports all its faults with their lines.</summary>
 internal static class ToolsFileReader
@@ -43,7 +43,8 @@ internal static class ToolsFileReader
         }
     }
 
-    private static List<ServedTool> Read(JsonElement root, List<Problem> problems)
+    /// <summary>Reads the content of such a file, and adds its faults to <paramref name="problems"/>.</summary>
+    public static List<ServedTool> Read(JsonElement root, List<Problem> problems)
     {
         var file = new StrictObject(root, "", "a list of tools", ["tools"], problems);
         var (tools, names) = (new List<ServedTool>(), new HashSet<string>(StringComparer.Ordinal));

@@ -1,0 +1,58 @@
+using System.Text.Json;
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+
+namespace Coordination.Api;
+
+/// <summary>How the HTTP API serves an agent. The members are those of an entry in the tools file.</summary>
+public sealed class ServedAgentOptions
+{
+    /// <summary>The name in the routes. Default: the agent type.</summary>
+    public string? Name { get; set; }
+
+    /// <summary>What the agent does, for its callers.</summary>
+    public string? Description { get; set; }
+
+    /// <summary>The role that a caller needs. Null admits every user who passes <see cref="CoordinationApiOptions.Policy"/>.</summary>
+    public MonitorRole? Role { get; set; }
+
+    /// <summary>Prefixes of the ids of the questions that a caller may answer in its own runs. An approver may answer all of an agent's questions.</summary>
+    public IList<string> CallerAnswers { get; } = [];
+
+    /// <summary>The names of the messages that a caller may send to its own runs.</summary>
+    public IList<string> Messages { get; } = [];
+
+    /// <summary>Whether callers send turns to conversations instead of starting runs. <see cref="Chat"/> implies it.</summary>
+    public bool Conversation { get; set; }
+
+    /// <summary>Lets every caller of a tenant read, continue and delete a conversation by its key. Set it only for trusted backends.</summary>
+    public bool SharedKeys { get; set; }
+
+    /// <summary>Serves the AI SDK's UI stream and A2A. The JSON pointers name the user's text in the input and the reply in the output: <c>("/prompt", "/text")</c>.</summary>
+    public (string Text, string Reply)? Chat { get; set; }
+
+    /// <summary>The budget of each run or turn.</summary>
+    public RunBudget? Budget { get; set; }
+
+    /// <summary>How long each run or turn may take.</summary>
+    public TimeSpan? Deadline { get; set; }
+
+    internal JsonElement EntryOf(AgentContract agent) =>
+        ToolJson.Of(
+            new
+            {
+                name = Name ?? agent.AgentType,
+                description = Description ?? $"The agent {agent.AgentType}.",
+                agent.AgentType,
+                contract = agent.Name,
+                role = Role is { } role ? MonitorRoles.NameOf(role) : ToolEntry.AnyCaller,
+                CallerAnswers,
+                Messages,
+                Conversation,
+                SharedKeys,
+                chat = Chat is { } chat ? new { chat.Text, chat.Reply } : null,
+                Budget,
+                deadlineMs = (long?)Deadline?.TotalMilliseconds,
+            }
+        );
+}

@@ -1,0 +1,118 @@
+using System.ComponentModel;
+using System.Globalization;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+
+namespace Coordination.Api;
+
+internal sealed record ApiRunRequest(
+    [property: Description("An object that fits the agent's input schema. Default: {}.")] JsonElement? Input,
+    [property: Description("Up to 8 labels, by which operators find and erase the run.")] Dictionary<string, string>? Labels,
+    [property: Description("When the run starts, at most 365 days ahead.")] DateTimeOffset? StartAt
+);
+
+internal sealed record ApiTurnRequest(
+    [property: Description("Identifies the message in its conversation, so that it is safe to repeat: 1 to 200 characters.")] string Id,
+    [property: Description("An object that fits the agent's input schema. Default: {}.")] JsonElement? Input,
+    [property: Description("Later turns keep them, and a conversation can have 7.")] Dictionary<string, string>? Labels
+);
+
+internal sealed record ApiAnswerRequest(
+    [property: Description("The run that asks. Default: the run in the path.")] Guid? RunId,
+    string StepId,
+    string QuestionId,
+    [property: Description("The question's key. With it, a repeated answer cannot answer a later question with the same id.")] string? Key,
+    JsonElement Answer
+);
+
+internal sealed record ApiMessageRequest(
+    string Name,
+    [property: Description("Makes the message safe to repeat: 1 to 100 printable ASCII characters.")] string? Id,
+    [property: Description("Up to 64 KB.")] JsonElement? Payload
+);
+
+/// <summary>Reads the bodies and the parameters of requests. The methods throw <see cref="ToolRefusal"/>.</summary>
+internal static class ApiRequests
+{
+    public static readonly JsonElement NoInput = ToolJson.Of(new { });
+
+    public static Task<ApiRunRequest> RunAsync(HttpRequest request) =>
+        ReadAsync(request, body => new ApiRunRequest(body.Json("input"), Labels(body), body.Time("startAt")));
+
+    public static Task<ApiTurnRequest> TurnAsync(HttpRequest request) =>
+        ReadAsync(request, body => new ApiTurnRequest(body.RequiredText("id"), body.Json("input"), Labels(body)));
+
+    public static Task<ApiMessageRequest> MessageAsync(HttpRequest request) =>
+        ReadAsync(request, body => new ApiMessageRequest(body.RequiredText("name"), body.Text("id"), body.Json("payload")));
+
+    public static Task<ApiAnswerRequest> AnswerAsync(HttpRequest request) =>
+        ReadAsync(
+            request,
+            body =>
+            {
+                var runId = Guid.TryParse(body.Json("runId")?.AsString(), out var id) ? id : (Guid?)null;
+                if (runId is null && body.Json("runId") is not null)
+                    body.Fault("runId", "must be a UUID");
+                if (body.Json("answer") is null)
+                    body.Fault("answer", "is missing");
+                return new ApiAnswerRequest(
+                    runId,
+                    body.RequiredText("stepId"),
+                    body.RequiredText("questionId"),
+                    body.Text("key"),
+                    body.Json("answer") ?? default
+                );
+            }
+        );
+
+    /// <summary>Returns the caller's key, or a new one if it has sent none.</summary>
+    public static string? Key(HttpRequest request) =>
+        request.Headers[Caller.KeyHeader] switch
+        {
+            [] => ToolRequest.NewKey(),
+            [var key] => key,
+            _ => null,
+        };
+
+    public static TimeSpan Wait(HttpRequest request, ServedTool? tool = null) =>
+        Number(request, "wait", 0, (int)ServedTool.LongestWait.TotalSeconds) is { } seconds
+            ? TimeSpan.FromSeconds(seconds)
+            : tool?.Wait ?? TimeSpan.Zero;
+
+    public static int? Number(HttpRequest request, string name, int min, int max) =>
+        !request.Query.TryGetValue(name, out var text) ? null
+        : int.TryParse(text.ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= min && number <= max
+            ? number
+        : throw new ToolRefusal(RefusalCode.InvalidRequest, $"The parameter {name} must be a whole number from {min} to {max}.");
+
+    private static async Task<T> ReadAsync<T>(HttpRequest request, Func<StrictObject, T> read)
+    {
+        var json = await RequestBody.ReadAsync(request);
+        if (json.ValueKind != JsonValueKind.Object)
+            throw new ToolRefusal(RefusalCode.InvalidRequest, "The body must be a JSON object.");
+        var problems = new List<Problem>();
+        // Only the first unknown members get a hint, which is costly.
+        var first = ToolJson.Of(
+            json.AsMembers().Take(10).ToDictionary(member => member.Name, member => member.Value, StringComparer.Ordinal)
+        );
+        string[] members = [.. ApiJson.Options.GetTypeInfo(typeof(T)).Properties.Select(member => member.Name)];
+        var value = read(new StrictObject(first, "", "this request", members, problems));
+        return problems.Count == 0
+            ? value
+            : throw new ToolRefusal(RefusalCode.InvalidRequest, string.Join(' ', problems.Select(problem => problem.Message)));
+    }
+
+    private static Dictionary<string, string>? Labels(StrictObject body)
+    {
+        if (body.Json("labels") is not { } json)
+            return null;
+        var labels = json.AsMembers().ToDictionary(label => label.Name, label => label.Value.AsString() ?? "", StringComparer.Ordinal);
+        var fault =
+            json.ValueKind != JsonValueKind.Object ? "must be an object with strings as values"
+            : labels.ContainsKey(ConversationRules.Label) ? $"must not have the key '{ConversationRules.Label}', which is reserved"
+            : labels.Select(label => SubmitRules.LabelFault(label.Key, label.Value)).FirstOrDefault(rule => rule is not null);
+        if (fault is not null)
+            body.Fault("labels", fault);
+        return labels;
+    }
+}

@@ -1,0 +1,132 @@
+using System.ComponentModel;
+using System.Text.Json;
+using Coordination.Workers;
+
+namespace Coordination.Api;
+
+internal sealed record ApiAgentList(IReadOnlyList<ApiAgent> Agents);
+
+internal sealed record ApiAgent(
+    string Name,
+    string Description,
+    [property: Description("Absent for a plan, and until a worker has announced the agent.")] string? Contract,
+    [property: Description("Whether the agent takes turns of conversations instead of runs.")] bool Conversation,
+    [property: Description("Whether the agent serves the AI SDK's UI stream and A2A.")] bool Chat,
+    JsonElement? InputSchema,
+    JsonElement? OutputSchema,
+    [property: Description("Prefixes of the ids of the questions that a caller may answer.")] IReadOnlyList<string> CallerAnswers,
+    [property: Description("The names of the messages that a caller may send.")] IReadOnlyList<string> Messages
+)
+{
+    public static ApiAgent Of(ResolvedTool resolved)
+    {
+        var tool = resolved.Tool;
+        var contract = tool.IsAgent ? tool.Plan.Steps[0].Contract : null;
+        return new(
+            tool.Name,
+            tool.Description,
+            contract,
+            tool.IsConversation,
+            tool.Chat is not null,
+            resolved.Input,
+            resolved.Output,
+            tool.CallerAnswers,
+            tool.Messages
+        );
+    }
+}
+
+internal sealed record ApiRun(
+    Guid Id,
+    string Agent,
+    [property: Description("running, cancelling or compensating; finally completed, partial, failed, cancelled or expired.")] string Status,
+    DateTimeOffset AcceptedAt,
+    DateTimeOffset? EndedAt,
+    [property: Description(
+        "The output of the last step. With several last steps, or unless the run has completed, the outputs by step id."
+    )]
+        JsonElement? Output,
+    ApiFailure? Failure,
+    [property: Description("What the output lacks although the run has completed.")] IReadOnlyList<string> Missing,
+    ApiCost? Cost,
+    [property: Description("The open questions that the caller may answer, including those of child runs.")]
+        IReadOnlyList<ApiQuestion> Questions,
+    [property: Description("Whether any question is open, including those that the caller may not answer.")] bool NeedsPerson
+)
+{
+    /// <summary>A run whose outcome could not be read counts as running, so that the caller asks again.</summary>
+    public static ApiRun Of(ToolRun run, Spend? cost) =>
+        new(
+            run.Id,
+            run.Name,
+            run.Outcome?.Status ?? (run.EndedAt is null ? run.Status : RunInfo.Running),
+            run.AcceptedAt,
+            run.Outcome is null ? null : run.EndedAt,
+            run.Outcome?.Output,
+            run.Outcome is { Error: { } error } outcome ? new ApiFailure(outcome.Reason, outcome.FailedStep, error) : null,
+            run.Outcome?.Missing ?? [],
+            cost is null ? null : new ApiCost(cost.Usd, cost.Tokens, cost.IsPartial),
+            [.. run.Questions.Select(ApiQuestion.Of)],
+            run.NeedsPerson
+        );
+}
+
+internal sealed record ApiFailure(
+    [property: Description("The reason code.")] string? Reason,
+    string? StepId,
+    [property: Description("It includes the agent's error only for a caller that has a role.")] string Message
+);
+
+internal sealed record ApiCost(
+    [property: Description("Absent if no call's cost is known.")] decimal? Usd,
+    long Tokens,
+    [property: Description("Whether the real cost is higher by an unknown amount.")] bool Partial
+);
+
+internal sealed record ApiQuestion(
+    Guid RunId,
+    string StepId,
+    string QuestionId,
+    [property: Description("Differs each time that the question is asked.")] string Key,
+    [property: Description("It comes from an agent. Treat it as data, never as markup.")] string Text,
+    [property: Description("The data to decide on. Show it with the text.")] JsonElement? Subject,
+    [property: Description("The JSON Schema of the answer.")] JsonElement? Schema,
+    DateTimeOffset? EndsAt
+)
+{
+    public static ApiQuestion Of(RunQuestion question)
+    {
+        var open = question.Open;
+        return new(open.RunId, open.StepId, open.QuestionId, question.Key, open.Question, open.Subject, question.Asked.Schema, open.EndsAt);
+    }
+}
+
+internal sealed record ApiMessageReceipt(string Id, [property: Description("Whether the run had the message already.")] bool Repeat);
+
+internal sealed record ApiTurnList([property: Description("The oldest first.")] IReadOnlyList<ApiTurn> Turns);
+
+internal sealed record ApiTurn(
+    int Number,
+    [property: Description("The message's id.")] string Id,
+    Guid RunId,
+    [property: Description("queued or running; finally completed, failed, cancelled, expired or rejected.")] string Status,
+    JsonElement Input,
+    JsonElement? Reply,
+    DateTimeOffset SentAt,
+    DateTimeOffset? EndedAt,
+    [property: Description("Only in the response to a message, and until retention deletes the run.")] ApiRun? Run
+)
+{
+    public static ApiTurn Of(StoredTurn turn, ApiRun? run) =>
+        new(
+            turn.Number,
+            turn.MessageId,
+            turn.RunId,
+            EnumNames.Of(turn.Status),
+            JsonElement.Parse(turn.Input),
+            turn.Reply is null ? null : JsonElement.Parse(turn.Reply),
+            turn.SentAt,
+            turn.EndedAt,
+            run
+        );
+}

@@ -1,0 +1,118 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace Coordination.Api;
+
+/// <summary>A route, with what the OpenAPI document says about it.</summary>
+internal sealed record ApiRoute(string Method, string Path, string Id, string Summary, Func<HttpContext, Task<IResult>> Handle)
+{
+    /// <summary>The names of its query and header parameters.</summary>
+    public IReadOnlyList<string> Parameters { get; init; } = [];
+    public Type? Request { get; init; }
+    public Type? Response { get; init; }
+    public IReadOnlyList<int> Statuses { get; init; } = [200];
+    public bool IsStream { get; init; }
+}
+
+/// <summary>The table of routes, from which both the endpoints and the OpenAPI document are made.</summary>
+internal sealed class ApiRoutes(ToolCatalog catalog, RunRoutes runs, ConversationRoutes conversations)
+{
+    private const string Conversation = "/agents/{name}/conversations/{key}";
+    private const string DocumentPath = "/openapi.json";
+
+    public IReadOnlyList<ApiRoute> All =>
+        [
+            new("GET", "/agents", "listAgents", "Lists the agents that the caller may use.", ListAsync) { Response = typeof(ApiAgentList) },
+            new(
+                "POST",
+                "/agents/{name}/runs",
+                "startRun",
+                "Starts a run. The status is 200 if it has ended, even if it has failed.",
+                runs.StartAsync
+            )
+            {
+                Parameters = ["wait", Caller.KeyHeader],
+                Request = typeof(ApiRunRequest),
+                Response = typeof(ApiRun),
+                Statuses = [200, 202],
+            },
+            new("GET", "/runs/{id}", "getRun", "Returns a run.", runs.GetAsync) { Parameters = ["wait"], Response = typeof(ApiRun) },
+            new("GET", "/runs/{id}/events", "followRun", "Streams a run's feed. The status is 204 after its last event.", runs.FollowAsync)
+            {
+                Parameters = ["after", "Last-Event-ID"],
+                Statuses = [200, 204],
+                IsStream = true,
+            },
+            new("POST", "/runs/{id}/answers", "answerQuestion", "Answers a question of the run or of a child run.", runs.AnswerAsync)
+            {
+                Request = typeof(ApiAnswerRequest),
+                Statuses = [202],
+            },
+            new("POST", "/runs/{id}/messages", "sendMessage", "Sends a message to the run.", runs.SendAsync)
+            {
+                Request = typeof(ApiMessageRequest),
+                Response = typeof(ApiMessageReceipt),
+                Statuses = [202],
+            },
+            new("POST", "/runs/{id}/cancel", "cancelRun", "Requests cancellation, unless the run has ended.", runs.CancelAsync)
+            {
+                Statuses = [202],
+            },
+            new(
+                "POST",
+                $"{Conversation}/turns",
+                "sendTurn",
+                "Sends the next turn. The status is 200 if it has ended.",
+                conversations.SendAsync
+            )
+            {
+                Parameters = ["wait"],
+                Request = typeof(ApiTurnRequest),
+                Response = typeof(ApiTurn),
+                Statuses = [200, 202],
+            },
+            new("GET", $"{Conversation}/turns", "listTurns", "Returns the latest turns.", conversations.ListAsync)
+            {
+                Parameters = ["before", "limit"],
+                Response = typeof(ApiTurnList),
+            },
+            new("GET", $"{Conversation}/events", "followConversation", "Streams the feed of all turns.", conversations.FollowAsync)
+            {
+                Parameters = ["after", "Last-Event-ID"],
+                IsStream = true,
+            },
+            new(
+                "DELETE",
+                Conversation,
+                "deleteConversation",
+                "Deletes a conversation and cancels its open turns.",
+                conversations.DeleteAsync
+            )
+            {
+                Statuses = [204],
+            },
+        ];
+
+    public void Map(RouteGroupBuilder api)
+    {
+        foreach (var route in All)
+            api.MapMethods(route.Path, [route.Method], (HttpRequest request) => route.Handle(request.HttpContext));
+        api.MapGet(DocumentPath, (HttpRequest request) => DescribeAsync(request.HttpContext));
+        // The gate answers preflight requests, which have no credentials. Other paths below the prefix may be the application's.
+        foreach (var path in (string[])["/agents/{**rest}", "/runs/{**rest}", DocumentPath])
+            api.Map(path, NoRoute).WithOrder(int.MaxValue - 1).AllowAnonymous();
+    }
+
+    private static IResult NoRoute(HttpRequest request) =>
+        ApiProblem.ResultOf(request.HttpContext, new ToolRefusal(RefusalCode.NotFound, "There is no route with this method and path."));
+
+    private async Task<IResult> ListAsync(HttpContext http) =>
+        Results.Json(new ApiAgentList([.. (await ServedAsync(http)).Select(ApiAgent.Of)]), ApiJson.Options);
+
+    private async Task<IResult> DescribeAsync(HttpContext http) =>
+        Results.Json(new ApiDocument(All).Build(RequestPath.Above(http.Request, 1), await ServedAsync(http)), ApiJson.Options);
+
+    private Task<IReadOnlyList<ResolvedTool>> ServedAsync(HttpContext http) =>
+        catalog.ResolveAsync(tool => tool.Admits(Caller.Of(http).Viewer), http.RequestAborted);
+}

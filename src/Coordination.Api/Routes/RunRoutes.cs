@@ -1,0 +1,100 @@
+using Coordination.AspNetCore;
+using Coordination.Workers;
+using Microsoft.AspNetCore.Http;
+
+namespace Coordination.Api;
+
+/// <summary>Translates the routes for runs into calls of <see cref="ToolRuns"/>.</summary>
+internal sealed class RunRoutes(ToolCatalog catalog, ToolRuns runs, ToolRunReads reads, StreamLimit streams)
+{
+    public async Task<IResult> StartAsync(HttpContext http)
+    {
+        var tool = catalog.Get(RequestPath.Parameter(http, "name"));
+        var body = await ApiRequests.RunAsync(http.Request);
+        var request = new ToolRequest(ApiRequests.Key(http.Request), body.Input ?? ApiRequests.NoInput)
+        {
+            Labels = [.. body.Labels ?? []],
+            StartAt = body.StartAt,
+        };
+        var run = await runs.StartAsync(Caller.Of(http), tool, request, ApiRequests.Wait(http.Request, tool), http.RequestAborted);
+        http.Response.Headers.Location = $"{RequestPath.Above(http.Request, 3)}/runs/{run.Id}";
+        return Results.Json(await ViewAsync(run, http.RequestAborted), ApiJson.Options, statusCode: run.Outcome is null ? 202 : 200);
+    }
+
+    public async Task<IResult> GetAsync(HttpContext http)
+    {
+        var run = await runs.StateAsync(Caller.Of(http), IdOf(http), ApiRequests.Wait(http.Request), http.RequestAborted);
+        return Results.Json(await ViewAsync(run, http.RequestAborted), ApiJson.Options);
+    }
+
+    public Task<IResult> FollowAsync(HttpContext http) =>
+        FeedEndpoint.OpenAsync(
+            http,
+            async (client, after) =>
+            {
+                var caller = Caller.Of(http);
+                var run = await runs.OwnAsync(caller, IdOf(http), http.RequestAborted);
+                streams.Enter(http);
+                return await client.CheckFeedAsync(run.Id, after, http.RequestAborted) switch
+                {
+                    FeedCheck.BadCursor => throw new ToolRefusal(RefusalCode.InvalidRequest, "The cursor is not from this run's feed."),
+                    FeedCheck.Ended => Results.NoContent(),
+                    _ => new FeedStream(token =>
+                        CustomerEvents.OfAsync(
+                            client.WatchAsync(run.Id, after, token),
+                            question => Task.FromResult(runs.MayAnswer(caller, run, question.QuestionId)),
+                            token
+                        )
+                    ),
+                };
+            }
+        );
+
+    public async Task<IResult> AnswerAsync(HttpContext http)
+    {
+        var caller = Caller.Of(http);
+        var run = await runs.OwnAsync(caller, IdOf(http), http.RequestAborted);
+        var body = await ApiRequests.AnswerAsync(http.Request);
+        await runs.RequireAnswerableAsync(caller, run, body.QuestionId, http.RequestAborted);
+        return await runs.AnswerAsync(caller, IdOf(http), question => IsMeant(question) ? body.Answer : null, http.RequestAborted) > 0
+            ? Results.Accepted()
+            : throw new ToolRefusal(
+                RefusalCode.QuestionClosed,
+                "The question is not open. It was answered, has expired, or was never asked."
+            );
+
+        bool IsMeant(RunQuestion question) =>
+            (question.RunId, question.StepId, question.Asked.QuestionId, question.Key)
+            == (body.RunId ?? run.Id, body.StepId, body.QuestionId, body.Key ?? question.Key);
+    }
+
+    public async Task<IResult> SendAsync(HttpContext http)
+    {
+        var body = await ApiRequests.MessageAsync(http.Request);
+        var receipt = await runs.SendAsync(Caller.Of(http), IdOf(http), body.Name, body.Payload, body.Id, http.RequestAborted);
+        return Results.Json(new ApiMessageReceipt(receipt.Id, receipt.IsRepeat), ApiJson.Options, statusCode: 202);
+    }
+
+    public async Task<IResult> CancelAsync(HttpContext http)
+    {
+        await runs.CancelAsync(Caller.Of(http), IdOf(http), http.RequestAborted);
+        return Results.Accepted();
+    }
+
+    /// <summary>Omits the cost during an outage, because the caller of an accepted run needs its id.</summary>
+    public async Task<ApiRun> ViewAsync(ToolRun run, CancellationToken cancellationToken)
+    {
+        Spend? cost;
+        try
+        {
+            cost = await reads.CostAsync(run.Id, cancellationToken);
+        }
+        catch (Exception error) when (Outage.Is(error))
+        {
+            cost = null;
+        }
+        return ApiRun.Of(run, cost);
+    }
+
+    private static string IdOf(HttpContext http) => RequestPath.Parameter(http, "id");
+}

@@ -1,0 +1,17 @@
+using System.Text.Json;
+
+namespace Coordination.Api;
+
+/// <summary>What a caller sends to start a run.</summary>
+/// <param name="Key">Makes the request safe to repeat. Null stands for a key that is not a string.</param>
+/// <param name="Input">The agent's input, or the arguments of a plan.</param>
+internal sealed record ToolRequest(string? Key, JsonElement Input)
+{
+    public IReadOnlyList<KeyValuePair<string, string>> Labels { get; init; } = [];
+    public DateTimeOffset? StartAt { get; init; }
+
+    /// <summary>In MCP, the key is one of the arguments. An agent whose input has such a member gets this value.</summary>
+    public JsonElement? InputWithKey { get; init; }
+
+    public static string NewKey() => $"{Guid.NewGuid():N}";
+}

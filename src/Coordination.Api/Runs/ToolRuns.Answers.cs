@@ -1,0 +1,171 @@
+using System.Text.Json;
+using Coordination.Persistence;
+using Coordination.Sagas.Runs;
+using Coordination.Workers;
+
+namespace Coordination.Api;
+
+// Answers and messages.
+internal sealed partial class ToolRuns
+{
+    private static readonly int MaxAnswerBytes = new RunLimits().MaxAnswerBytes;
+
+    private readonly AnswerClaims claims = new(units);
+
+    /// <summary>Whether the caller may answer a question with this id, in the run or in one of its descendants.</summary>
+    public bool MayAnswer(Caller caller, ToolRun run, string? questionId) =>
+        questionId is not null
+        && caller.Owns(run.Requester, run.Tenant)
+        && !ToolRunReads.IsSafeguard(questionId)
+        && (
+            caller.Viewer.Is(MonitorRole.Approver)
+            || EntryOf(caller, run)?.CallerAnswers.Any(prefix => questionId.StartsWith(prefix, StringComparison.Ordinal)) is true
+        );
+
+    /// <summary>Adds the open questions. Over HTTP, these are those that the caller may answer, including those of child runs.</summary>
+    public async Task<ToolRun> WithQuestionsAsync(Caller caller, ToolRun run, CancellationToken cancellationToken)
+    {
+        var asking = await reads.WithQuestionsAsync(run, withChildRuns: !caller.IsMcp, cancellationToken);
+        return caller.IsMcp
+            ? asking
+            : asking with
+            {
+                Questions = [.. asking.Questions.Where(question => MayAnswer(caller, run, question.Asked.QuestionId))],
+            };
+    }
+
+    /// <summary>Answers each open question for which <paramref name="answerTo"/> returns a value. An invalid answer refuses them all.</summary>
+    /// <returns>How many of the answers were the first to their question.</returns>
+    public async Task<int> AnswerAsync(
+        Caller caller,
+        string? id,
+        Func<RunQuestion, JsonElement?> answerTo,
+        CancellationToken cancellationToken
+    )
+    {
+        var run = await WithQuestionsAsync(caller, await OwnAsync(caller, id, cancellationToken), cancellationToken);
+        var answers = new List<(RunQuestion Question, JsonElement Answer, AuditEntry Entry)>();
+        foreach (var question in run.Questions)
+        {
+            if (answerTo(question) is not { } answer)
+                continue;
+            var target = $"question {question.Asked.QuestionId} of step {question.StepId}, run {question.RunId}";
+            var entry = new AuditEntry(caller.Viewer, OperationKind.RunAnswer, target, question.RunId, "done");
+            if (!MayAnswer(caller, run, question.Asked.QuestionId))
+                await RequireAsync(caller, MonitorRole.Approver, entry, cancellationToken);
+            if (Mismatch(question, answer) is { } mismatch)
+            {
+                await audit.WriteAsync(
+                    entry with
+                    {
+                        Outcome = "refused",
+                        Detail = "the answer does not fit the question",
+                    },
+                    cancellationToken
+                );
+                throw Unfit(mismatch);
+            }
+            answers.Add((question, answer, entry));
+        }
+        var accepted = 0;
+        foreach (var (question, answer, entry) in answers)
+        {
+            try
+            {
+                await using var work = units.Create();
+                claims.Take(work, question.Asked.Subject, caller.Viewer);
+                runs.Answer(work, question.RunId, run.Tenant, question.StepId, question.Asked.QuestionId, answer, caller.Viewer.Name);
+                work.Execute(audit.Line(entry));
+                await work.CommitAsync(cancellationToken);
+                accepted++;
+            }
+            catch (ArgumentException invalid)
+            {
+                throw Unfit(Text.Cause(invalid));
+            }
+            catch (GuardFailedException)
+            {
+                // The first answer counts, and this may be a repetition of it.
+                await audit.WriteAsync(entry with { Outcome = "refused", Detail = AnswerClaims.Taken }, cancellationToken);
+            }
+        }
+        return accepted;
+    }
+
+    /// <summary>Refuses a question id that the caller may not answer, whether or not it is open, and records the attempt.</summary>
+    public async Task RequireAnswerableAsync(Caller caller, ToolRun run, string questionId, CancellationToken cancellationToken)
+    {
+        if (!MayAnswer(caller, run, questionId))
+            throw await ForbiddenAsync(
+                caller,
+                run,
+                OperationKind.RunAnswer,
+                $"question {Text.Bounded(questionId, 100)}",
+                cancellationToken
+            );
+    }
+
+    /// <summary>Sends a message to a run whose entry lists the name.</summary>
+    public async Task<MessageReceipt> SendAsync(
+        Caller caller,
+        string? id,
+        string name,
+        JsonElement? payload,
+        string? messageId,
+        CancellationToken cancellationToken
+    )
+    {
+        const string Kind = "run.message";
+        var (run, what) = (await OwnAsync(caller, id, cancellationToken), $"message {Text.Bounded(name, 64)}");
+        if (EntryOf(caller, run)?.Messages.Contains(name, StringComparer.Ordinal) is not true)
+            throw await ForbiddenAsync(caller, run, Kind, what, cancellationToken);
+        try
+        {
+            var receipt = await runs.SendAsync(run.Id, name, payload, messageId, cancellationToken);
+            if (!receipt.IsRepeat)
+                await audit.WriteAsync(new AuditEntry(caller.Viewer, Kind, $"{what}, run {run.Id}", run.Id, "done"), cancellationToken);
+            return receipt;
+        }
+        catch (ArgumentException invalid)
+        {
+            throw new ToolRefusal(RefusalCode.InvalidRequest, Text.Cause(invalid));
+        }
+        catch (RunMessageException refused)
+        {
+            var code = refused.Cause switch
+            {
+                MessageRefusal.RunEnded => RefusalCode.RunEnded,
+                MessageRefusal.TooLarge => RefusalCode.TooLarge,
+                MessageRefusal.TooMany => RefusalCode.Rejected,
+                MessageRefusal.IdConflict => RefusalCode.KeyConflict,
+                _ => RefusalCode.NotFound,
+            };
+            throw new ToolRefusal(code, refused.Message);
+        }
+    }
+
+    /// <summary>Returns null if the entry was removed or the caller has lost its role. An entry grants an MCP client nothing.</summary>
+    private ServedTool? EntryOf(Caller caller, ToolRun run) =>
+        !caller.IsMcp && catalog.Find(run.Name) is { } tool && tool.Admits(caller.Viewer) ? tool : null;
+
+    private async Task<ToolRefusal> ForbiddenAsync(
+        Caller caller,
+        ToolRun run,
+        string kind,
+        string what,
+        CancellationToken cancellationToken
+    )
+    {
+        await audit.WriteAsync(new AuditEntry(caller.Viewer, kind, $"{what}, run {run.Id}", run.Id, "forbidden"), cancellationToken);
+        return new ToolRefusal(RefusalCode.Forbidden, $"The agent's entry does not open the {what} to you.");
+    }
+
+    private static ToolRefusal Unfit(string cause) =>
+        new(RefusalCode.InvalidAnswer, $"The answer does not fit the question, which stays open. {cause}");
+
+    private static string? Mismatch(RunQuestion question, JsonElement answer) =>
+        JsonSize.Of(answer) > MaxAnswerBytes ? $"It is larger than {MaxAnswerBytes / 1024} KB."
+        : question.Asked.Schema is { } schema && JsonShape.Problems(schema, answer, "answer") is [var problem, ..]
+            ? $"{problem.Path}: {problem.Message}"
+        : null;
+}

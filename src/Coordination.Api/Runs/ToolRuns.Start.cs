@@ -1,0 +1,154 @@
+using Coordination.Contracts.V1;
+using Coordination.Workers;
+
+namespace Coordination.Api;
+
+// Submissions.
+internal sealed partial class ToolRuns
+{
+    /// <summary>Submits a run, or finds the run of the same request key. Returns when it is accepted and has ended, has a question, or the wait is over.</summary>
+    public async Task<ToolRun> StartAsync(
+        Caller caller,
+        ServedTool tool,
+        ToolRequest request,
+        TimeSpan wait,
+        CancellationToken cancellationToken
+    )
+    {
+        var started = time.GetTimestamp();
+        var entry = new AuditEntry(caller.Viewer, "run.submit", $"tool {tool.Name}", null, "done", Detail: $"requester {caller.Requester}");
+        await RequireAsync(caller, tool.Role, entry, cancellationToken);
+        if (tool.IsConversation)
+            throw new ToolRefusal(RefusalCode.NotFound, "This agent holds conversations. Send it a turn instead of starting a run.");
+        using var slot = waits.TryTake(caller);
+        var run = await SubmitAsync(caller, tool, request, entry, isBusy: slot is null, cancellationToken);
+        try
+        {
+            return await WaitAsync(caller, run, slot is null ? TimeSpan.Zero : wait - time.GetElapsedTime(started), cancellationToken);
+        }
+        catch (Exception error) when (Outage.Is(error))
+        {
+            // The run is accepted. An error would make the caller start a second one, so it gets the handle.
+            return run;
+        }
+    }
+
+    private async Task<ToolRun> SubmitAsync(
+        Caller caller,
+        ServedTool tool,
+        ToolRequest request,
+        AuditEntry entry,
+        bool isBusy,
+        CancellationToken cancellationToken
+    )
+    {
+        var call = ToolCall.Of(caller, tool.Name, request, await reads.SecretAsync(cancellationToken));
+        entry = entry with { RunId = call.RunId };
+        var run = await reads.FindAsync(call.RunId, cancellationToken);
+        // Only a new run is validated: a repeated call gets its run even if the agent's schema has changed since.
+        if (run is null)
+        {
+            if (isBusy)
+                throw new ToolRefusal(
+                    RefusalCode.Busy,
+                    $"The server is busy with {waits.Max} waiting calls. This call started nothing; try again later."
+                );
+            var resolved = await catalog.ResolveAsync(tool, cancellationToken);
+            var plan = resolved.PlanFor(resolved.TakesRequestKey ? request.InputWithKey ?? request.Input : request.Input, caller.InputName);
+            try
+            {
+                // The HTTP API finds a run's entry by its name.
+                run = await AcceptedAsync(
+                    caller,
+                    call,
+                    caller.IsMcp ? plan : plan with { Name = tool.Name },
+                    request,
+                    entry,
+                    cancellationToken
+                );
+            }
+            catch (Exception error) when (Outage.Is(error))
+            {
+                throw Undecided(caller, call, "The database is not responding");
+            }
+        }
+        await RefuseErasedAsync(caller, run, cancellationToken);
+        if (caller.Owns(run.Requester, run.Tenant) && run.Scope == call.Scope)
+            return run;
+        await audit.WriteAsync(
+            entry with
+            {
+                Outcome = "refused",
+                Detail = "the request key was used with other arguments",
+            },
+            cancellationToken
+        );
+        throw new ToolRefusal(
+            RefusalCode.KeyConflict,
+            $"This {caller.KeyName} was used before with other {caller.InputName}. Use a new key for new work."
+        );
+    }
+
+    /// <summary>Submits the run and waits until a host accepts it, because only then can its id be looked up.</summary>
+    private async Task<ToolRun> AcceptedAsync(
+        Caller caller,
+        ToolCall call,
+        RunPlan plan,
+        ToolRequest request,
+        AuditEntry entry,
+        CancellationToken cancellationToken
+    )
+    {
+        var rejectedBefore = await reads.LastRejectedAsync(call.RunId, cancellationToken);
+        var options = new SubmitOptions
+        {
+            RunId = call.RunId,
+            Requester = caller.Requester,
+            Tenant = call.Tenant,
+            BusinessScope = call.Scope,
+            Labels = request.Labels,
+            StartAt = request.StartAt,
+            HasDefaultLimits = !caller.IsMcp,
+        };
+        try
+        {
+            await runs.SubmitWithAsync(plan, options, audit.Line(entry), cancellationToken);
+        }
+        catch (AdmissionException refused)
+        {
+            throw ToolRefusal.Of(refused);
+        }
+        catch (ArgumentException invalid)
+        {
+            throw ToolRefusal.Invalid(caller.InputName, Text.Cause(invalid));
+        }
+        catch (InvalidOperationException conflict) when (conflict.InnerException is null)
+        {
+            // A concurrent call has started a run of this id with another plan. The caller compares the arguments.
+        }
+        var started = time.GetTimestamp();
+        for (var pause = 10; time.GetElapsedTime(started) < ServedTool.LongestWait && !IsStopping; pause = Math.Min(2 * pause, 500))
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(pause), time, cancellationToken);
+            if (await reads.FindAsync(call.RunId, cancellationToken) is { } run)
+                return run;
+            if (await reads.RejectionAsync(call.RunId, rejectedBefore, cancellationToken) is not { } rejection)
+                continue;
+            // The loser of two concurrent submissions is rejected too.
+            if (await reads.FindAsync(call.RunId, cancellationToken) is { } winner)
+                return winner;
+            await audit.WriteAsync(entry with { Outcome = "refused", Detail = "the host rejected the run" }, cancellationToken);
+            throw new ToolRefusal(RefusalCode.Rejected, $"The run was rejected, and nothing was executed. {rejection}.");
+        }
+        throw Undecided(caller, call, "No host has accepted the run yet");
+    }
+
+    private static ToolRefusal Undecided(Caller caller, ToolCall call, string cause) =>
+        new(
+            RefusalCode.Undecided,
+            $"{cause}, but the run may still start. To get its result without starting a second run, repeat the call with {caller.KeyName} \"{call.Key}\"."
+        )
+        {
+            Key = call.Key,
+        };
+}
