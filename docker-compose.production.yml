@@ -14,6 +14,9 @@ services:
     environment:
       Coordination__Monitor__Enabled: ${COORDINATION_MONITOR:-false}
       Coordination__Monitor__AllowAnonymous: ""
+      # The sample's HTTP API and its token are for development.
+      Coordination__Api__ToolsFile: ""
+      Coordination__Api__TokensFile: ""
   agent-triage: { restart: unless-stopped }
   agent-policy: { restart: unless-stopped }
   agent-fraud: { restart: unless-stopped }

@@ -169,8 +169,12 @@ services:
       Coordination__Guard__OnlyTeams: ${COORDINATION_ONLY_TEAMS:-false}
       # The default leaves existing installations unchanged. New ones set Hold in .env: see docs/operating/compose.md.
       Coordination__Runs__Loops: ${COORDINATION_LOOPS:-Warn}
+      # The HTTP API refuses every request without the generated token: see docs/guides/http-api.md.
+      Coordination__Api__ToolsFile: /deploy/agents.json
+      Coordination__Api__TokensFile: /run/coordination/api-tokens.json
     volumes:
       - host-secrets:/run/coordination:ro
+      - ./deploy/agents.json:/deploy/agents.json:ro
     depends_on:
       migrate: { condition: service_completed_successfully }
       rabbitmq: { condition: service_healthy }

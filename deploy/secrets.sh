@@ -46,6 +46,14 @@ for team in "${teams[@]}"; do
         [ -s "$kept/$team-$of" ] || openssl rand -hex 24 | tr -d '\n' >"$kept/$team-$of"
     done
 done
+# The caller of the HTTP API in docs/guides/http-api.md. The host gets only the hash. Production has no such caller.
+if [ "${COORDINATION_SECRETS:-generated}" = generated ]; then
+    [ -s "$kept/api-token" ] || printf 'coord_%s' "$(openssl rand -hex 32)" >"$kept/api-token"
+    hash=$(sha256sum <"$kept/api-token" | cut -c1-64)
+    echo "{ \"tokens\": [{ \"name\": \"demo\", \"sha256\": \"$hash\", \"roles\": [\"operator\"] }] }" >/secrets/host/api-tokens.json
+else
+    rm -f "$kept/api-token" /secrets/host/api-tokens.json
+fi
 # The volume is not mounted anywhere else; what a reader's volume holds, that reader may read.
 chmod 700 "$kept"
 

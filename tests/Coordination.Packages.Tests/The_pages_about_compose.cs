@@ -33,6 +33,10 @@ public sealed partial class The_pages_about_compose(Feed feed) : IAsyncDisposabl
         var compose = new PageInHand("docs/operating/compose.md");
         (await TypeAsync(compose.Next("up -d --build"))).ShouldContain("completed");
         (await TypeAsync(compose.Next("broker-admin"))).Trim().Length.ShouldBe(48);
+        var api = new PageInHand("docs/guides/http-api.md");
+        (await TypeAsync(api.Next("curl"))).ShouldContain("""{"kind":"damaged"}""");
+        (await TypeAsync("curl -sS -o /dev/null -w '%{http_code}' \"$API/agents\"")).ShouldBe("401");
+        api.ShouldBeDone();
         await TypeAsync("rabbitmqctl() { docker compose exec -T rabbitmq rabbitmqctl \"$@\"; }");
         var availability = new PageInHand("docs/operating/availability.md");
         (await TypeAsync(availability.Next("list_policies"))).ShouldContain("coordination-dead-letters");

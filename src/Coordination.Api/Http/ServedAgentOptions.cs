@@ -37,6 +37,9 @@ public sealed class ServedAgentOptions
     /// <summary>How long each run or turn may take.</summary>
     public TimeSpan? Deadline { get; set; }
 
+    /// <summary>Where the questions and ends of its runs are posted, and a file with the Standard Webhooks secret that signs them.</summary>
+    public (Uri Url, string SecretFile)? Webhook { get; set; }
+
     internal JsonElement EntryOf(AgentContract agent) =>
         ToolJson.Of(
             new
@@ -51,6 +54,7 @@ public sealed class ServedAgentOptions
                 Conversation,
                 SharedKeys,
                 chat = Chat is { } chat ? new { chat.Text, chat.Reply } : null,
+                webhook = Webhook is { } hook ? new { hook.Url, hook.SecretFile } : null,
                 Budget,
                 deadlineMs = (long?)Deadline?.TotalMilliseconds,
             }

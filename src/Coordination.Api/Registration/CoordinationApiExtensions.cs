@@ -42,6 +42,7 @@ public static class CoordinationApiExtensions
         services.AddSingleton<RunRoutes>().AddSingleton<ConversationRoutes>().AddSingleton<ApiRoutes>();
         ChatEndpoints.Add(services);
         A2AEndpoints.Add(services);
+        Webhooks.Add(services, tools);
         return services;
     }
 

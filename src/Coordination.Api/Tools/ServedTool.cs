@@ -32,7 +32,8 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
     /// <summary>Null unless the chat protocols are served.</summary>
     public ChatPointers? Chat { get; init; }
 
-    public JsonElement? Webhook { get; init; }
+    /// <summary>Where the questions and ends of its runs over HTTP are reported.</summary>
+    public NoticeReceiver? Webhook { get; init; }
 
     /// <summary>How long a call waits for the result. Null means the default for the kind of client.</summary>
     public TimeSpan? Wait { get; init; }

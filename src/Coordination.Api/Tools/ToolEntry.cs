@@ -92,7 +92,7 @@ internal static class ToolEntry
             IsConversation = entry.Flag("conversation") || chat is not null,
             SharedKeys = entry.Flag("sharedKeys"),
             Chat = chat is null ? null : new ChatPointers(chat.RequiredText("text"), chat.RequiredText("reply")),
-            Webhook = entry.Json("webhook"),
+            Webhook = WebhookEntry.Read(entry),
         };
         if (tool.Messages.Any(name => !IsName(name) || name.Any(char.IsAsciiLetterUpper)))
             entry.Fault("messages", "must list names of 1 to 64 of the characters a-z 0-9 _ -");

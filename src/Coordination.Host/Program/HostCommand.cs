@@ -64,6 +64,7 @@ internal static class HostCommand
                 if (settings.Monitor.Enabled)
                     MonitorHosting.ThrowIfOpen(settings.Monitor, MonitorHosting.Stage(settings));
                 McpHosting.ThrowIfOpen(settings);
+                ApiHosting.ThrowIfInvalid(settings);
                 return ServeAsync(invocation, settings, invocation.Arguments.GetValue(migrate), cancellationToken);
             }
         );
@@ -122,6 +123,8 @@ internal static class HostCommand
             Say($"Monitor: {MonitorHosting.AddressOf(app, settings.Monitor)}");
         if (settings.Mcp is { } mcp)
             Say($"MCP server: the tools of {mcp.ToolsFile} at {mcp.Address ?? string.Join(", ", app.Urls.Select(url => $"{url}/mcp"))}");
+        if (settings.Api is { } api)
+            Say($"HTTP API: the entries of {api.ToolsFile} at {string.Join(", ", app.Urls.Select(url => $"{url}/api/v1"))}");
         var consensus = app.Services.GetRequiredService<ConsensusOptions>();
         Say(
             settings.Configuration[SettingNames.ConsensusFile] is { Length: > 0 } file
@@ -156,11 +159,15 @@ internal static class HostCommand
             builder.AddMonitor(settings.Monitor);
         if (settings.Mcp is not null)
             builder.AddMcp(settings.Mcp, settings.Monitor);
+        if (settings.Api is not null)
+            builder.AddApi(settings.Api, settings.Monitor.Oidc);
         var app = builder.Build();
         if (settings.Monitor.Enabled)
             app.MapMonitor(settings.Monitor);
         if (settings.Mcp is not null)
             app.MapCoordinationMcpServer();
+        if (settings.Api is not null)
+            app.MapCoordinationApi();
         app.MapHealth();
         return app;
     }

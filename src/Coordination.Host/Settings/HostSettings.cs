@@ -48,6 +48,9 @@ internal sealed record HostSettings
     /// <summary>Null if the host serves no MCP tools.</summary>
     public McpSettings? Mcp { get; init; }
 
+    /// <summary>Null if the host serves no HTTP API.</summary>
+    public ApiSettings? Api { get; init; }
+
     public required IConfiguration Configuration { get; init; }
 
     /// <summary>The database in words, without secrets.</summary>

@@ -26,6 +26,9 @@ internal static class SettingNames
     /// <summary>Which runs the host serves as MCP tools.</summary>
     public const string Mcp = "Coordination:Mcp";
 
+    /// <summary>Which agents the host serves over HTTP, and to whom.</summary>
+    public const string Api = "Coordination:Api";
+
     /// <summary>The connection strings that stand in for settings that are not set. Aspire passes servers this way.</summary>
     public static IReadOnlyList<(string Setting, string ConnectionString)> ConnectionStrings { get; } =
     [
@@ -50,5 +53,6 @@ internal static class SettingNames
         ConsensusFile,
         Monitor,
         Mcp,
+        Api,
     ];
 }

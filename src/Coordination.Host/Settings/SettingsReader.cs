@@ -86,7 +86,7 @@ internal static class SettingsReader
                 ConsensusFile.Read(consensus, new ConsensusOptions()).Select(fault => $"{SettingNames.ConsensusFile}: {fault}")
             );
         if (needs.HasFlag(Needs.Broker))
-            settings = settings with { Mcp = Mcp(configuration, settings.Monitor, problems) };
+            settings = settings with { Mcp = Mcp(configuration, settings.Monitor, problems), Api = Api(configuration, problems) };
         if (needs.HasFlag(Needs.Database))
         {
             settings = DatabaseFile.PathOf(configuration[SettingNames.Database]) is { } file
@@ -156,6 +156,13 @@ internal static class SettingsReader
             return null;
         problems.AddRange(mcp.Faults(monitor));
         return mcp;
+    }
+
+    private static ApiSettings? Api(IConfiguration configuration, List<string> problems)
+    {
+        var api = new ApiSettings();
+        SettingSection.Bind(configuration.GetSection(SettingNames.Api), api, problems);
+        return string.IsNullOrWhiteSpace(api.ToolsFile) ? null : api;
     }
 
     private static void Urls(string urls, List<string> problems)

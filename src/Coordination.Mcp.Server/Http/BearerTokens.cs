@@ -1,5 +1,8 @@
 using System.Security.Claims;
+using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.JwtBearer;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Mcp.Server;
 
@@ -18,4 +21,15 @@ internal static class BearerTokens
     }
 
     public static string? SubjectOf(ClaimsPrincipal user) => Caller.SubjectOf(user);
+
+    /// <summary>
+    /// Runs the bearer handler without registering it as a scheme. A registered scheme would change the application's default scheme, so that it could lose its own
+    /// sign-in, or accept these tokens on its other endpoints.
+    /// </summary>
+    public static async Task<AuthenticateResult> AuthenticateAsync(HttpContext http, string scheme)
+    {
+        var handler = ActivatorUtilities.CreateInstance<JwtBearerHandler>(http.RequestServices);
+        await handler.InitializeAsync(new AuthenticationScheme(scheme, displayName: null, typeof(JwtBearerHandler)), http);
+        return await handler.AuthenticateAsync();
+    }
 }

@@ -1,8 +1,5 @@
 using System.Net;
-using Microsoft.AspNetCore.Authentication;
-using Microsoft.AspNetCore.Authentication.JwtBearer;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
 using ModelContextProtocol;
 
 namespace Coordination.Mcp.Server;
@@ -26,7 +23,7 @@ internal sealed class McpGate(McpToolServerOptions options, MonitorOptions monit
         }
         else
         {
-            var token = await AuthenticateAsync(http);
+            var token = await BearerTokens.AuthenticateAsync(http, Scheme);
             if (token.Principal is not { } user)
                 return Challenge(http, isInvalid: token.Failure is not null);
             viewer = CallerRules.ViewerOf(user, Caller.Mcp, monitor, options.RolesOf, options.TenantsOf);
@@ -58,17 +55,6 @@ internal sealed class McpGate(McpToolServerOptions options, MonitorOptions monit
         return origin.Length == 0 || string.Equals(origin, own, StringComparison.OrdinalIgnoreCase)
             ? null
             : "Cross-site requests are refused.";
-    }
-
-    /// <summary>
-    /// Runs the bearer handler without registering it as a scheme. A registered scheme would change the application's default scheme, so that it could lose its own
-    /// sign-in, or accept these tokens on its other endpoints.
-    /// </summary>
-    private static async Task<AuthenticateResult> AuthenticateAsync(HttpContext http)
-    {
-        var handler = ActivatorUtilities.CreateInstance<JwtBearerHandler>(http.RequestServices);
-        await handler.InitializeAsync(new AuthenticationScheme(Scheme, displayName: null, typeof(JwtBearerHandler)), http);
-        return await handler.AuthenticateAsync();
     }
 
     private IResult Challenge(HttpContext http, bool isInvalid)

@@ -48,6 +48,7 @@ public sealed partial class Site : IAsyncLifetime
         foreach (var name in new[] { "docs", "tests" })
             Directory.CreateSymbolicLink(PathOf(name), Path.Combine(ManualBlock.Root, name));
         Write("stricter.json", """{ "rule": "weighted", "threshold": "2/3", "diversity": 2 }""");
+        Write("tokens.json", """{ "tokens": [] }""");
         // Voters and policies as the first page about ballots has them.
         Write("consensus.json", ManualBlock.Of("docs/start/first-ballot.md").First(block => block.Mark == "json").Text);
         environment["Coordination__Broker"] = broker.ToString();

@@ -1,0 +1,252 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Text.Json;
+using Coordination.Api.Tests;
+using Coordination.Host.CommandLine;
+using Coordination.Host.Tests.SignIn;
+using Coordination.Persistence;
+using Coordination.Testing;
+using Coordination.Workers;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+using Generic = Microsoft.Extensions.Hosting.Host;
+
+namespace Coordination.Host.Tests;
+
+public sealed class When_the_host_serves_the_API : IDisposable
+{
+    private const string Hash = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+    private readonly string folder = Directory.CreateTempSubdirectory("coordination-").FullName;
+    private readonly string url = $"http://127.0.0.1:{FreePort.Next()}";
+    private readonly Dictionary<string, string?> settings = new(StringComparer.Ordinal);
+    private readonly ConcurrentQueue<string> log = new();
+    private readonly List<Process> processes = [];
+
+    public When_the_host_serves_the_API()
+    {
+        settings["Coordination__Urls"] = url;
+        settings["Coordination__Runs__AgentTypes__0"] = "packer";
+        List("");
+    }
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public void Dispose()
+    {
+        foreach (var process in processes)
+        {
+            process.Kill();
+            process.Dispose();
+        }
+        Directory.Delete(folder, recursive: true);
+    }
+
+    [Fact, Trait("needs", "servers")]
+    public async Task Curl_repeats_a_submission_across_a_crash_and_there_is_one_run()
+    {
+        await using var receiver = await HookReceiver.StartAsync(ignoresFirst: true);
+        List($$""", "webhook": {{JsonSerializer.Serialize(new { url = receiver.Url, secretFile = Write("secret", receiver.Secret) })}}""");
+        var tokens = settings["Coordination__Api__TokensFile"] = Path.Combine(folder, "tokens.json");
+        var token = (await Typed.RunAsync("tokens", "add", "shop", "--role", "operator", "--file", tokens)).Out.Trim();
+        var guest = (await Typed.RunAsync("tokens", "add", "guest", "--file", tokens)).Out.Trim();
+        var (broker, database) = await UseServersAsync();
+        await using var source = NpgsqlDataSource.Create(database);
+        var host = await StartHostAsync();
+        var builder = Generic.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddCoordination(c => c.UseRabbitMq(broker).UsePostgres(database));
+        builder.Services.AddSingleton<Gate>().AddAgent<Packer>("packer");
+        using var worker = builder.Build();
+        await worker.StartAsync(Cancel);
+        var gate = worker.Services.GetRequiredService<Gate>();
+        (await SubmitAsync("", "letter")).Status.ShouldBe("401");
+        (await SubmitAsync($"{token}x", "letter")).Status.ShouldBe("401");
+        (await SubmitAsync(guest, "letter")).Status.ShouldBe("403");
+        (await SubmitAsync(token, "letter")).Status.ShouldBe("200");
+        var unanswered = await receiver.NextAsync();
+
+        var repeating = SubmitAsync(token, "piano", "--retry", "40", "--retry-all-errors", "--retry-delay", "1");
+        await gate.Entered.Task.WaitAsync(Patience, Cancel);
+        host.Kill();
+        await host.WaitForExitAsync(Cancel);
+        // Skips the backoff of the delivery that the crash has interrupted.
+        await ScalarAsync("UPDATE coordination.monitor_webhook SET due_at = now()");
+        gate.Open.SetResult();
+        await StartHostAsync();
+        var (status, body) = await repeating;
+
+        status.ShouldBe("200");
+        body.ShouldContain("packed piano");
+        (await ScalarAsync("SELECT count(*) FROM coordination.run")).ShouldBe(2L);
+        (await receiver.NextAsync()).ShouldBe(unanswered);
+        var run = await ScalarAsync("SELECT run_id FROM coordination.run ORDER BY accepted_at DESC");
+        body.ShouldContain($"{run}");
+        (await receiver.NextAsync()).Data.ShouldBe($$"""{"agent":"pack","runId":"{{run}}","tenant":"default","status":"completed"}""");
+        var written = string.Join('\n', log) + await File.ReadAllTextAsync(tokens, Cancel);
+        written.ShouldNotContain(token);
+        written.ShouldNotContain(receiver.Secret[6..]);
+        await worker.StopAsync(Cancel);
+
+        async Task<object?> ScalarAsync(string sql)
+        {
+            await using var command = source.CreateCommand(sql);
+            return await command.ExecuteScalarAsync(Cancel);
+        }
+    }
+
+    [Fact, Trait("needs", "servers"), Trait("kind", "security")]
+    public async Task A_JWT_needs_the_audience_of_the_API_and_the_role_of_the_entry()
+    {
+        await using var provider = await Provider.StartAsync();
+        await UseServersAsync();
+        settings["Coordination__Api__Audience"] = "agents";
+        settings["Coordination__Monitor__Oidc__Authority"] = provider.Address;
+        settings["Coordination__Monitor__Oidc__ClientId"] = Provider.Client;
+        settings["Coordination__Monitor__Oidc__Roles__support"] = "operator";
+        using var stop = new CancellationTokenSource(Patience);
+        var host = Task.Run(() => Typed.RunAsync(settings, ["host", "--migrate"], cancellationToken: stop.Token), Cancel);
+        try
+        {
+            await ReadyAsync(() => host.IsCompleted);
+            (await SubmitAsync(provider.AccessToken("agents"), "later")).Status.ShouldBe("403");
+            provider.Claims["roles"] = "support";
+            (await SubmitAsync(provider.AccessToken(Provider.Client), "later")).Status.ShouldBe("401");
+            (await SubmitAsync(provider.AccessToken("agents"), "later")).Status.ShouldBe("202");
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await host;
+        }
+    }
+
+    [Theory]
+    [InlineData(null, "", "Access to the HTTP API is not configured")]
+    [InlineData("""{ "tokens": [{ "name": "a", "sha256": "coord_pasted" }] }""", "", "line 1: tokens[0].sha256 must be the token's")]
+    [InlineData($$"""{ "tokens": [{ "name": "a", "sha256": "{{Hash}}", "roles": ["root"] }] }""", "", "roles must be among viewer")]
+    [InlineData(
+        """{ "tokens": [] }""",
+        """, "webhook": { "url": "https://a.example.org", "secret": "whsec_pasted" }""",
+        "webhook.secret is not a member"
+    )]
+    [InlineData(
+        """{ "tokens": [] }""",
+        """, "webhook": { "url": "http://a.example.org/pasted", "secretFile": "none" }""",
+        "webhook.url must use https"
+    )]
+    [InlineData(
+        """{ "tokens": [] }""",
+        """, "webhook": { "url": "https://a.example.org", "secretFile": "whsec_pasted" }""",
+        "webhook.secretFile must name"
+    )]
+    public async Task It_does_not_start_open_or_with_a_bad_file_and_quotes_no_secret(string? tokens, string members, string fault)
+    {
+        var port = FreePort.Next();
+        List(members);
+        settings["Coordination__Api__TokensFile"] = tokens is null ? null : Write("tokens.json", tokens);
+        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+
+        var typed = await Typed.RunAsync(
+            settings,
+            ["host", "--broker", $"amqp://a:b@127.0.0.1:{port}/", "--database", $"Host=127.0.0.1;Port={port}"],
+            cancellationToken: stop.Token
+        );
+
+        typed.ExitCode.ShouldBe(ExitCode.Usage, typed.All);
+        typed.All.ShouldContain(fault);
+        typed.All.ShouldNotContain("pasted");
+    }
+
+    private void List(string members) =>
+        settings["Coordination__Api__ToolsFile"] = Write(
+            "agents.json",
+            $$"""{ "tools": [{ "name": "pack", "description": "Packs.", "agentType": "packer"{{members}} }] }"""
+        );
+
+    private string Write(string name, string text)
+    {
+        File.WriteAllText(Path.Combine(folder, name), text);
+        return Path.Combine(folder, name);
+    }
+
+    private async Task<(string Broker, string Database)> UseServersAsync() =>
+        (
+            settings["Coordination__Broker"] = $"{await (await TestServers.Rabbit(Cancel)).NewVirtualHostAsync(Cancel)}",
+            settings["Coordination__Database"] = await (await TestServers.Postgres(Cancel)).NewInstallationAsync(Cancel)
+        );
+
+    private async Task<Process> StartHostAsync()
+    {
+        var host = Start("dotnet", [Path.Combine(AppContext.BaseDirectory, "coordination.dll"), "host", "--migrate"]);
+        host.OutputDataReceived += (_, line) => log.Enqueue(line.Data ?? "");
+        host.BeginOutputReadLine();
+        await ReadyAsync(() => host.HasExited);
+        return host;
+    }
+
+    private async Task ReadyAsync(Func<bool> hasEnded)
+    {
+        await Eventually.Until(
+            async () => hasEnded() || (await Typed.RunAsync("health", "--url", url)).ExitCode == ExitCode.Ok,
+            Patience,
+            "the host to be ready",
+            Cancel
+        );
+        hasEnded().ShouldBeFalse(string.Join('\n', log));
+    }
+
+    private async Task<(string Status, string Body)> SubmitAsync(string token, string item, params string[] options)
+    {
+        string[] headers = [$"Authorization: Bearer {token}", $"Idempotency-Key: {item}", "Content-Type: application/json"];
+        var curl = Start(
+            "curl",
+            [
+                .. options,
+                .. headers.SelectMany(header => new[] { "-H", header }),
+                .. new[] { "-s", "--noproxy", "*", "-w", "%{http_code}", "-d", JsonSerializer.Serialize(new { input = new { item } }) },
+                $"{url}/api/v1/agents/pack/runs?wait={(item == "later" ? 0 : 25)}",
+            ]
+        );
+        var output = await curl.StandardOutput.ReadToEndAsync(Cancel).WaitAsync(Patience, Cancel);
+        return (output[^3..], output[..^3]);
+    }
+
+    private Process Start(string program, string[] arguments)
+    {
+        var start = new ProcessStartInfo(program, arguments)
+        {
+            WorkingDirectory = folder,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            UseShellExecute = false,
+        };
+        foreach (var (name, value) in settings)
+            start.Environment[name] = value;
+        var process = Process.Start(start)!;
+        processes.Add(process);
+        process.ErrorDataReceived += (_, line) => log.Enqueue(line.Data ?? "");
+        process.BeginErrorReadLine();
+        return process;
+    }
+
+    private sealed record Order(string Item);
+
+    private sealed class Gate
+    {
+        public TaskCompletionSource Entered { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource Open { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    private sealed class Packer(Gate gate) : IAgent<Order, Order>
+    {
+        public async Task<Order> ExecuteAsync(Order input, AgentContext context, CancellationToken cancellationToken)
+        {
+            if (input.Item == "piano")
+            {
+                gate.Entered.TrySetResult();
+                await gate.Open.Task.WaitAsync(cancellationToken);
+            }
+            return new Order($"packed {input.Item}");
+        }
+    }
+}
