@@ -24,6 +24,7 @@ internal static class AffectedTests
         ["Store.Sqlite"] = ["Persistence"],
         ["TestHost"] = ["TestHost", "Claims"],
         ["Workers"] = ["Workers", "Models", "Simulation"],
+        ["Api.Worker"] = ["Api"],
         ["Contracts.Gate"] = ["Contracts"],
         ["Faults.Node"] = ["Faults"],
         ["Faults.Sink"] = ["Faults"],

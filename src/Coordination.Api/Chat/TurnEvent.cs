@@ -1,0 +1,19 @@
+namespace Coordination.Api;
+
+/// <summary>What the reader of a turn learns next.</summary>
+internal abstract record TurnEvent
+{
+    /// <summary>The turn has left its conversation's queue.</summary>
+    public sealed record Started : TurnEvent;
+
+    public sealed record Appended(string Text) : TurnEvent;
+
+    /// <summary>The whole text as it now stands. It may be empty.</summary>
+    public sealed record Replaced(string Text) : TurnEvent;
+
+    /// <summary>The turn waits for questions that the caller may answer. No event follows.</summary>
+    public sealed record Asked(IReadOnlyList<RunQuestion> Questions) : TurnEvent;
+
+    /// <summary>No event follows.</summary>
+    public sealed record Ended(RunOutcome Outcome) : TurnEvent;
+}

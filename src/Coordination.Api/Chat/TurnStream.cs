@@ -1,0 +1,106 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Coordination.Workers;
+
+namespace Coordination.Api;
+
+/// <summary>
+/// Follows a turn for the chat protocols. It reads the turn's state, then the feed up to its head, and only then reports how the text differs from
+/// the reader's. A question or the end therefore follows all text before it, and a reader needs no cursor to resume.
+/// </summary>
+internal sealed class TurnStream(ToolRuns toolRuns, ToolConversations conversations, RunClient runs, TimeProvider time)
+{
+    /// <summary>The feed does not show every change of state, for example the rejection of a turn that has no run.</summary>
+    private static readonly TimeSpan StateInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AdmissionPause = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Ends with <see cref="TurnEvent.Asked"/> or <see cref="TurnEvent.Ended"/>. The text of a completed turn is then its reply.</summary>
+    /// <param name="caller">The caller, who is known to have access to the turn.</param>
+    /// <param name="tool">The agent's entry.</param>
+    /// <param name="runId">The turn's run, which need not have been accepted.</param>
+    /// <param name="shown">The text that the reader already has.</param>
+    /// <param name="cancellationToken">Stops following. The turn continues.</param>
+    public async IAsyncEnumerable<TurnEvent> FollowAsync(
+        Caller caller,
+        ServedTool tool,
+        Guid runId,
+        string shown,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        var (text, position, hasStarted) = (new TurnText(shown), 0L, false);
+        var (activeAt, readAt) = (time.GetTimestamp(), (long?)null);
+        TurnEvent? last = null;
+        while (true)
+        {
+            if (last is null && (readAt is null || time.GetElapsedTime(readAt.Value) >= StateInterval))
+            {
+                last = await runs.Feeds.DuringOutagesAsync(() => LastEventAsync(caller, tool, runId, cancellationToken), cancellationToken);
+                readAt = time.GetTimestamp();
+            }
+
+            if (last is TurnEvent.Ended { Outcome: { Error: null, Output: { } output } })
+            {
+                text.Replace(ChatText.ReplyOf(tool, output));
+            }
+            else if (await runs.Feeds.PageAsync(runId, position, cancellationToken) is { } page)
+            {
+                foreach (var (number, _, happened) in page.Rows)
+                {
+                    (position, activeAt) = (number, time.GetTimestamp());
+                    if (happened.RunId == page.RunId)
+                        text.Apply(happened);
+                    if (happened.Kind is FeedEventKind.Run or FeedEventKind.Question)
+                        readAt = null;
+                    if (happened.Kind == FeedEventKind.Step && !hasStarted)
+                    {
+                        hasStarted = true;
+                        yield return new TurnEvent.Started();
+                    }
+                }
+
+                if (page.Rows.Count > 0 && position < page.Head)
+                    continue;
+            }
+            else if (last is null)
+            {
+                await Task.Delay(AdmissionPause, time, cancellationToken);
+            }
+
+            if (text.TakeChange() is { } change)
+                yield return change;
+            if (last is not null)
+            {
+                yield return last;
+                yield break;
+            }
+
+            await runs.Feeds.PauseIfIdleAsync(activeAt, cancellationToken);
+        }
+    }
+
+    /// <summary>Returns null while the turn neither has ended nor waits for the caller.</summary>
+    private async Task<TurnEvent?> LastEventAsync(Caller caller, ServedTool tool, Guid runId, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var run = await toolRuns.StateAsync(caller, $"{runId}", TimeSpan.Zero, cancellationToken);
+            if (run.Outcome is { } outcome)
+                return new TurnEvent.Ended(outcome);
+            return run.Questions.Count > 0 ? new TurnEvent.Asked(run.Questions) : null;
+        }
+        catch (ToolRefusal refusal) when (refusal.Code is RefusalCode.NotFound or RefusalCode.Gone)
+        {
+            // A turn outlives its run, a rejected one never had a run, and with shared keys the run may be another caller's.
+            if (await conversations.FindByRunAsync(caller, tool, runId, cancellationToken) is not var (conversation, turn))
+                return new TurnEvent.Ended(new RunOutcome("cancelled", null, "The conversation has been deleted."));
+            if (turn.EndedAt is null)
+                return null;
+            var status = JsonNamingPolicy.CamelCase.ConvertName($"{turn.Status}");
+            if (turn.Status != TurnStatus.Completed)
+                return new TurnEvent.Ended(new RunOutcome(status, null, $"The turn ended as {status}."));
+            await conversations.NoteReadAsync(conversation, cancellationToken);
+            return new TurnEvent.Ended(new RunOutcome(status, JsonElement.Parse(turn.Reply ?? "null"), null));
+        }
+    }
+}
