@@ -1,5 +1,6 @@
 using System.Security.Claims;
 using System.Text.Encodings.Web;
+using Coordination.Hosting;
 using Coordination.Workers;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Builder;
@@ -42,14 +43,22 @@ public abstract class ApiApplication : IAsyncLifetime
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = Environment });
         builder.Logging.SetMinimumLevel(LogLevel.Error);
         builder.WebHost.UseUrls(Origin);
-        builder.AddCoordination(coordination => coordination.File = Database);
+        builder.AddCoordination(ChooseStore);
         Configure(builder);
         App = builder.Build();
         Map(App);
-        await App.StartAsync();
+        using var late = new CancellationTokenSource(Deadline);
+        await StartAsync(late.Token);
+    }
+
+    protected virtual void ChooseStore(CoordinationOptions coordination) => coordination.File = Database;
+
+    protected virtual async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await App.StartAsync(cancellationToken);
         var catalog = App.Services.GetRequiredService<ToolCatalog>();
         var types = catalog.Tools.SelectMany(tool => tool.Plan.Steps).Select(step => step.AgentType).ToHashSet();
-        await Eventually.Until(async () => types.IsSubsetOf(await Runs.GetAgentTypesAsync()), Deadline, "the agents");
+        await Eventually.Until(async () => types.IsSubsetOf(await Runs.GetAgentTypesAsync()), Deadline, "the agents", cancellationToken);
     }
 
     /// <summary>Adds the authentication, the agents and the API.</summary>
@@ -80,7 +89,8 @@ public abstract class ApiApplication : IAsyncLifetime
         GC.SuppressFinalize(this);
         if (App is not null)
         {
-            await App.StopAsync();
+            if (App.Lifetime.ApplicationStarted.IsCancellationRequested)
+                await App.StopAsync();
             await App.DisposeAsync();
         }
         Directory.Delete(folder, recursive: true);

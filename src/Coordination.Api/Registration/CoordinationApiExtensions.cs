@@ -40,6 +40,8 @@ public static class CoordinationApiExtensions
         services.AddSingleton(new StreamLimit(options.MaxStreams, options.MaxPerCaller));
         services.AddSingleton<ToolRuns>().AddSingleton<ToolConversations>();
         services.AddSingleton<RunRoutes>().AddSingleton<ConversationRoutes>().AddSingleton<ApiRoutes>();
+        // The default mapping checks this too, but only after agents have started.
+        services.AddOptions<CoordinationApiOptions>().Configure<ApiGate>((_, gate) => gate.ThrowIfOpen()).ValidateOnStart();
         ChatEndpoints.Add(services);
         A2AEndpoints.Add(services);
         Webhooks.Add(services, tools);
