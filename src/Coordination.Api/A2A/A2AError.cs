@@ -1,0 +1,26 @@
+namespace Coordination.Api;
+
+/// <summary>The error codes of JSON-RPC 2.0 and A2A 1.0.</summary>
+internal enum A2ACode
+{
+    ParseError = -32700,
+    InvalidRequest = -32600,
+    MethodNotFound = -32601,
+    InvalidParams = -32602,
+    InternalError = -32603,
+    TaskNotFound = -32001,
+    TaskNotCancelable = -32002,
+    PushNotificationNotSupported = -32003,
+    UnsupportedOperation = -32004,
+    ContentTypeNotSupported = -32005,
+    VersionNotSupported = -32009,
+}
+
+/// <summary>A refusal that the client gets as a JSON-RPC error.</summary>
+internal sealed class A2AError(A2ACode code, string message) : Exception(message)
+{
+    public A2ACode Code => code;
+
+    public static A2AError NoPushNotifications() =>
+        new(A2ACode.PushNotificationNotSupported, "This agent sends no push notifications. Use SubscribeToTask or GetTask.");
+}

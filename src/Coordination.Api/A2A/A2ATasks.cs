@@ -1,0 +1,157 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Coordination.Workers;
+
+namespace Coordination.Api;
+
+/// <summary>The operations of A2A on a caller's runs. They throw <see cref="A2AError"/> and <see cref="ToolRefusal"/>.</summary>
+internal sealed class A2ATasks(ToolRuns runs, ToolConversations conversations, TurnStream turns, TimeProvider time)
+{
+    /// <summary>A blocking call returns before the 100 seconds after which an <see cref="HttpClient"/> gives up, so that the client learns the task's id.</summary>
+    public static readonly TimeSpan BlockingWait = TimeSpan.FromSeconds(90);
+
+    private static readonly TimeSpan CancellationWait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CancellationPollInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan BusyPollInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Starts a task, or answers its question. Returns the task's id.</summary>
+    public async Task<string> SendAsync(Caller caller, ServedTool tool, A2AMessage message, CancellationToken cancellationToken)
+    {
+        if (message.TaskId is not null)
+            return await AnswerAsync(caller, tool, message, cancellationToken);
+        var input = InputOf(tool, message);
+        if (tool.IsConversation)
+        {
+            var conversation = await conversations.OpenAsync(caller, tool, message.ConversationKey, cancellationToken);
+            return $"{(await conversations.SendAsync(conversation, message.Id, input, labels: null, cancellationToken)).RunId}";
+        }
+        if (message.ContextId is not null)
+            throw new A2AError(A2ACode.InvalidParams, "This agent holds no conversations. Start each task without a contextId.");
+        if (message.Id.Length > ToolCall.MaxKeyLength)
+            throw new A2AError(A2ACode.InvalidParams, $"A messageId may have {ToolCall.MaxKeyLength} characters.");
+        return $"{(await runs.StartAsync(caller, tool, new ToolRequest(message.Id, input), TimeSpan.Zero, cancellationToken)).Id}";
+    }
+
+    /// <summary>Returns a task when it has ended or asks a question, or when the wait is over.</summary>
+    public async Task<A2ATask> GetAsync(Caller caller, ServedTool tool, string? id, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        var task = await OwnAsync(caller, tool, id, cancellationToken);
+        var run = await runs.StateAsync(caller, id, wait, cancellationToken);
+        // The turn may have left the queue during the wait.
+        if (task.IsQueued && wait > TimeSpan.Zero)
+            task = await OwnAsync(caller, tool, id, cancellationToken);
+        return task with { Run = run };
+    }
+
+    /// <summary>Requests cancellation and waits briefly for it. A run that compensates its steps is still working afterwards.</summary>
+    public async Task<A2ATask> CancelAsync(Caller caller, ServedTool tool, string? id, CancellationToken cancellationToken)
+    {
+        if ((await OwnAsync(caller, tool, id, cancellationToken)).Run is { EndedAt: not null, Status: not RunInfo.Cancelled })
+            throw new A2AError(A2ACode.TaskNotCancelable, "The task has ended.");
+        await runs.CancelAsync(caller, id, cancellationToken);
+        var started = time.GetTimestamp();
+        while (time.GetElapsedTime(started) < CancellationWait && (await runs.OwnAsync(caller, id, cancellationToken)).EndedAt is null)
+            await Task.Delay(CancellationPollInterval, time, cancellationToken);
+        return await GetAsync(caller, tool, id, TimeSpan.Zero, cancellationToken);
+    }
+
+    /// <summary>Yields the task, and then its updates up to its end or a question.</summary>
+    public async IAsyncEnumerable<object> FollowAsync(
+        Caller caller,
+        A2ATask task,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        yield return new { task = task.Snapshot() };
+        if (task.Run.Outcome is not null)
+            yield break;
+        // The client may have text from an earlier stream, so the first chunk replaces the artifact.
+        var append = false;
+        var events = task.Tool.Chat is null
+            ? PollAsync(caller, task, cancellationToken)
+            : turns.FollowAsync(caller, task.Tool, task.Run.Id, shown: "", cancellationToken);
+        await foreach (var happened in events)
+        {
+            switch (happened)
+            {
+                case TurnEvent.Started when task.IsQueued:
+                    task = task with { IsQueued = false };
+                    yield return task.StatusUpdate();
+                    break;
+                case TurnEvent.Appended appended:
+                    yield return task.ArtifactUpdate(new(appended.Text), append, lastChunk: false);
+                    append = true;
+                    break;
+                case TurnEvent.Replaced replaced:
+                    yield return task.ArtifactUpdate(new(replaced.Text), append: false, lastChunk: false);
+                    append = true;
+                    break;
+                case TurnEvent.Asked asked:
+                    yield return (task with { Run = task.Run with { Questions = asked.Questions } }).StatusUpdate();
+                    break;
+                case TurnEvent.Ended ended:
+                    task = task with { Run = task.Run with { Outcome = ended.Outcome } };
+                    if (task.Reply() is { } reply)
+                        yield return task.ArtifactUpdate(append ? new("") : reply, append, lastChunk: true);
+                    yield return task.StatusUpdate();
+                    break;
+            }
+        }
+    }
+
+    /// <summary>Follows the run of an entry that has no text to stream.</summary>
+    private async IAsyncEnumerable<TurnEvent> PollAsync(
+        Caller caller,
+        A2ATask task,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        while (true)
+        {
+            task = await GetAsync(caller, task.Tool, task.Id, ServedTool.LongestWait, cancellationToken);
+            if (task.Run is not { Outcome: null, Questions.Count: 0 })
+                break;
+            if (!task.IsQueued)
+                yield return new TurnEvent.Started();
+            // A busy server does not wait.
+            await Task.Delay(BusyPollInterval, time, cancellationToken);
+        }
+        yield return task.Run.Outcome is { } outcome ? new TurnEvent.Ended(outcome) : new TurnEvent.Asked(task.Run.Questions);
+    }
+
+    private async Task<string> AnswerAsync(Caller caller, ServedTool tool, A2AMessage message, CancellationToken cancellationToken)
+    {
+        var task = await OwnAsync(caller, tool, message.TaskId, cancellationToken);
+        if (message.ContextId is { } context && context != task.ContextId)
+            throw new A2AError(A2ACode.InvalidParams, "The task has another contextId.");
+        if (task.Run.EndedAt is not null)
+            throw new A2AError(
+                A2ACode.UnsupportedOperation,
+                "The task has ended. Read it with GetTask, or send a message without a taskId."
+            );
+        var (key, answer) = message.Answer();
+        return await runs.AnswerAsync(caller, task.Id, question => question.Key == key ? answer : null, cancellationToken) > 0
+            ? task.Id
+            : throw new A2AError(A2ACode.InvalidParams, "This question is not open. Read the task's status with GetTask.");
+    }
+
+    /// <summary>Returns a task without its questions and outcome. A run of another caller or entry looks like one that does not exist.</summary>
+    private async Task<A2ATask> OwnAsync(Caller caller, ServedTool tool, string? id, CancellationToken cancellationToken)
+    {
+        var run = await runs.OwnAsync(caller, id, cancellationToken);
+        if (run.Name == tool.Name && !tool.IsConversation)
+            return new A2ATask(tool, run, $"{run.Id}", IsQueued: false);
+        return run.Name == tool.Name && await conversations.FindByRunAsync(caller, tool, run.Id, cancellationToken) is { } found
+            ? new A2ATask(tool, run, found.Conversation.Key, found.Turn.Status == TurnStatus.Queued)
+            : throw new A2AError(A2ACode.TaskNotFound, "There is no such run.");
+    }
+
+    private static JsonElement InputOf(ServedTool tool, A2AMessage message) =>
+        message switch
+        {
+            { Data: { } data, Texts.Count: 0 } => data,
+            _ when tool.Chat is null => throw new A2AError(A2ACode.ContentTypeNotSupported, "This agent takes one data part, and no text."),
+            { Data: null } => ChatText.InputOf(tool, string.Join('\n', message.Texts)),
+            _ => throw new A2AError(A2ACode.InvalidParams, "Send either text or one data part with the whole input."),
+        };
+}
