@@ -36,6 +36,7 @@ public sealed partial class The_pages_about_compose(Feed feed) : IAsyncDisposabl
         var api = new PageInHand("docs/guides/http-api.md");
         (await TypeAsync(api.Next("curl"))).ShouldContain("""{"kind":"damaged"}""");
         (await TypeAsync("curl -sS -o /dev/null -w '%{http_code}' \"$API/agents\"")).ShouldBe("401");
+        (await TypeAsync(api.Next("SendMessage"))).ShouldContain("damaged");
         api.ShouldBeDone();
         await TypeAsync("rabbitmqctl() { docker compose exec -T rabbitmq rabbitmqctl \"$@\"; }");
         var availability = new PageInHand("docs/operating/availability.md");
