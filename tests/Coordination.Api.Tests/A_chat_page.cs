@@ -47,6 +47,19 @@ public sealed class A_chat_page(A_chat_page.Stage stage, ChatPage page) : IClass
     }
 
     [Fact]
+    public async Task Repeats_a_request_without_a_second_turn()
+    {
+        const string Text = "once hold only";
+        await LoadAsync();
+        await page.DoAsync("send", new { text = Text, shows = "once" });
+        await page.DoAsync("disconnect");
+        stage.Release(Text);
+
+        (await page.DoAsync("repeat")).ShouldBeReadyWith($"user: {Text}", "assistant: once only");
+        (await LoadAsync()).ShouldBeReadyWith($"user: {Text}", "assistant: once only");
+    }
+
+    [Fact]
     public async Task Answers_each_question_once_and_continues_the_message()
     {
         const string Text = "pay ?confirm ship ?confirm-2 done";

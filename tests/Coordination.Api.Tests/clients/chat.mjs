@@ -50,6 +50,7 @@ const commands = {
   },
   send: ({ text, shows }) => act(() => chat.sendMessage({ text }), shows),
   edit: ({ text }) => act(() => chat.sendMessage({ text, messageId: chat.messages[0].id })),
+  repeat: () => act(() => chat.sendMessage()),
   regenerate: () => act(() => chat.regenerate()),
   resume: ({ shows }) => act(() => chat.resumeStream(), shows),
   answer: ({ output }) =>
