@@ -139,7 +139,11 @@ public sealed class A_chat_page(A_chat_page.Stage stage, ChatPage page) : IClass
             parts = new[] { new { type = "text", text = "pay ?confirm" } },
         };
         var stream = (await stage.As("ann").PostAsync(Chat, new { id, messages = new[] { user } })).ShouldHave(200).Text;
-        var chunks = stream.Split('\n').Where(line => line.StartsWith("data: {")).Select(line => JsonElement.Parse(line[6..])).ToList();
+        var chunks = stream
+            .Split('\n')
+            .Where(line => line.StartsWith("data: {", StringComparison.Ordinal))
+            .Select(line => JsonElement.Parse(line[6..]))
+            .ToList();
         var toolCallId = chunks[^2].GetProperty("toolCallId");
         var parts = new[]
         {
