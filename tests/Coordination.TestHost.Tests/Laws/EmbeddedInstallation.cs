@@ -19,6 +19,8 @@ internal sealed class EmbeddedInstallation : Installation
     private readonly TimeSpan keepConversations;
     private readonly TestDatabase database;
     private CoordinationTestHost host = null!;
+    private Task<HttpApi>? api;
+    private object? apiGate;
 
     private EmbeddedInstallation(TimeSpan keepConversations) =>
         (this.keepConversations, database) = (keepConversations, new TestDatabase(PathOf("live.db")));
@@ -26,6 +28,8 @@ internal sealed class EmbeddedInstallation : Installation
     public override RunClient Runs => host.Runs;
 
     public override IServiceProvider Operator => host.Services;
+
+    public override Task<HttpApi> Api => LazyInitializer.EnsureInitialized(ref api, ref apiGate, () => HttpApi.StartAsync(host.Services));
 
     /// <summary>A little more than the default of <c>LookAfter</c>.</summary>
     public override TimeSpan RepairTime => TimeSpan.FromMinutes(5);
@@ -109,7 +113,7 @@ internal sealed class EmbeddedInstallation : Installation
 
     public override async ValueTask DisposeAsync()
     {
-        await host.DisposeAsync();
+        await StopAsync();
         folder.Delete(recursive: true);
     }
 
@@ -152,9 +156,16 @@ internal sealed class EmbeddedInstallation : Installation
             Token
         );
 
+    private async Task StopAsync()
+    {
+        if (Interlocked.Exchange(ref api, null) is { } started)
+            await (await started).DisposeAsync();
+        await host.DisposeAsync();
+    }
+
     private async Task ReplaceAsync(string copy)
     {
-        await host.DisposeAsync();
+        await StopAsync();
         Array.ForEach(folder.GetFiles("live.db*"), file => file.Delete());
         File.Copy(copy, database.File);
     }

@@ -81,6 +81,7 @@ internal sealed class Generator
         new(seed, KeepConversations: TimeSpan.FromDays(seed % 2 == 0 ? 10 : 60), new Generator(seed).DrawOperations())
         {
             KeepsAnswers = seed % 2 == 0 ? Channel.Handwritten : Channel.Hosted,
+            UsesHttp = seed % 3 == 0,
         };
 
     private List<Operation> DrawOperations()

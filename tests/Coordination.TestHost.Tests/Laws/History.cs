@@ -9,6 +9,9 @@ internal sealed record History(int Seed, TimeSpan KeepConversations, IReadOnlyLi
     /// <summary>The conversational agent that has <c>KeepModelAnswers</c>. The other one does not.</summary>
     public Channel KeepsAnswers { get; init; } = Channel.Hosted;
 
+    /// <summary>Whether its caller uses the HTTP API wherever that can express a request.</summary>
+    public bool UsesHttp { get; init; }
+
     /// <summary>Removes and simplifies operations for as long as the history breaks the same law.</summary>
     public static async Task<Trial> ShrinkAsync(Trial failed, Func<History, Task<Trial>> runAsync)
     {

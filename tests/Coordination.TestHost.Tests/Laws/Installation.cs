@@ -30,6 +30,9 @@ internal abstract class Installation : IAsyncDisposable
     /// <summary>How long a turn whose submission was lost may wait although the installation has settled.</summary>
     public abstract TimeSpan RepairTime { get; }
 
+    /// <summary>The HTTP API of the running host; null if the installation has none.</summary>
+    public virtual Task<HttpApi>? Api => null;
+
     protected static CancellationToken Token => TestContext.Current.CancellationToken;
 
     /// <summary>Waits until the product has nothing to do. Where that cannot be seen, it waits for the condition, and gives up silently.</summary>

@@ -85,4 +85,10 @@ internal enum Outcome
     ReleasedAfterExpiry,
     ReleaseRepeatedAfterCrash,
     ReleaseLostByRestore,
+    SubmittedOverHttp,
+    TurnOverHttp,
+    RepeatOverHttp,
+    RefusedOverHttp,
+    AnsweredOverHttp,
+    CancelledOverHttp,
 }

@@ -96,7 +96,12 @@ internal sealed record Lose(Send Send, Operation? Next) : Operation
 
     public override async Task ApplyAsync(Trial trial)
     {
-        await trial.Installation.LoseSubmissionAsync(runs => trial.SendAsync(Send, runs, isLost: true));
+        // The HTTP API confirms a submission only when a host has accepted it.
+        await (
+            trial.ApiFor(Send, isLost: true) is null
+                ? trial.Installation.LoseSubmissionAsync(runs => trial.SendAsync(Send, runs, isLost: true))
+                : Send.ApplyAsync(trial)
+        );
         await (Next?.ApplyAsync(trial) ?? Task.CompletedTask);
     }
 
@@ -109,7 +114,13 @@ internal sealed record Cancel(Request Request) : Operation
     {
         if (trial.Oracle.Cancelling(Request) is not { } receipt)
             return;
-        await trial.Installation.Runs.CancelAsync(receipt.RunId, "customer", cancellationToken: Token);
+        var api = trial.ApiOf(Request);
+        trial.Oracle.Saw(Outcome.CancelledOverHttp, api is not null);
+        await (
+            api is null
+                ? trial.Installation.Runs.CancelAsync(receipt.RunId, "customer", cancellationToken: Token)
+                : (await api).CancelAsync(receipt.RunId)
+        );
 
         // The host first waits for a submission that may only be late.
         if (receipt.LostAt is not null)
@@ -209,10 +220,14 @@ internal sealed record Deploy(Build Build) : Operation
 
 internal sealed record Delete(Channel Channel) : Operation
 {
-    public override Task ApplyAsync(Trial trial)
+    public override async Task ApplyAsync(Trial trial)
     {
         trial.Oracle.Deleting(Channel);
-        return trial.Installation.Runs.Conversation(Agents.ContractOf<Ask>(Channel), trial.Customer).DeleteAsync(Token);
+        await (
+            trial.History.UsesHttp && trial.Installation.Api is { } api
+                ? (await api).DeleteAsync(Channel, trial.Customer)
+                : trial.Installation.Runs.Conversation(Agents.ContractOf<Ask>(Channel), trial.Customer).DeleteAsync(Token)
+        );
     }
 
     public override string ToString() => $"delete the {Channel} conversation";

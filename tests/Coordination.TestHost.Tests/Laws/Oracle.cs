@@ -73,10 +73,21 @@ internal sealed partial class Oracle(Installation installation, string customer)
     public void Saw(Outcome outcome, bool condition = true)
     {
         if (condition)
-            Outcomes.Add(outcome);
+        {
+            lock (gate)
+                Outcomes.Add(outcome);
+        }
     }
 
     public Request RequestOf(int number) => first.Keys.Single(request => request.Number == number);
+
+    public Request RequestOf(Guid runId) => Receipts.First(receipt => receipt.RunId == runId).Request;
+
+    public bool WasAccepted(Request request)
+    {
+        lock (gate)
+            return first.ContainsKey(request);
+    }
 
     public Guid RunOf(Request request) => memory.Receipts[request].RunId;
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Data.Common;
 using Coordination.Client;
 using Coordination.Contracts.V1;
@@ -13,6 +14,7 @@ internal sealed class Trial
 
     private readonly List<Operation> applied = [];
     private readonly List<string> story = [];
+    private readonly ConcurrentDictionary<int, bool> sentByClient = new();
     private int toldCalls;
 
     private Trial(History history, Installation installation)
@@ -75,6 +77,12 @@ internal sealed class Trial
         // The manual forbids this: the key starts a new run.
         if (!request.IsTurn && Oracle.HasLapsed(request.Id))
             return;
+        if (ApiFor(send, isLost) is { } api)
+        {
+            await SendAsync(await api, request);
+            return;
+        }
+
         await using var connection = send.InTransaction ? await Installation.ConnectAsync() : null;
         await using var transaction = connection is null ? null : await connection.BeginTransactionAsync(Token);
         try
@@ -94,6 +102,20 @@ internal sealed class Trial
 
         // A refusal leaves the transaction unchanged, so the caller commits after it too.
         await (transaction?.CommitAsync(Token) ?? Task.CompletedTask);
+    }
+
+    /// <summary>Returns the HTTP API if the request has been sent only through it, so that its caller owns the run.</summary>
+    public Task<HttpApi>? ApiOf(Request request) => History.UsesHttp && !sentByClient.ContainsKey(request.Id) ? Installation.Api : null;
+
+    /// <summary>
+    /// Chooses the way of a request. An idempotency key belongs to one way, so a submission always takes HTTP. A turn takes the client if it needs a
+    /// feature of it, and the client may repeat what was sent over HTTP.
+    /// </summary>
+    public Task<HttpApi>? ApiFor(Send send, bool isLost)
+    {
+        if (send.Request.IsTurn && (isLost || send != new Send(send.Request)))
+            sentByClient[send.Request.Id] = true;
+        return ApiOf(send.Request);
     }
 
     /// <summary>Calls the client, and tells the oracle nothing.</summary>
@@ -142,7 +164,13 @@ internal sealed class Trial
 
         Tell($"a person answers {approves} to: {question.Question}");
         Oracle.Answered(question, approves);
-        await People.AnswerAsync(question.RunId, question.StepId, question.QuestionId, approves, "person", Token);
+        var api = ApiOf(Oracle.RequestOf(question.RunId));
+        Oracle.Saw(Outcome.AnsweredOverHttp, api is not null);
+        await (
+            api is null
+                ? People.AnswerAsync(question.RunId, question.StepId, question.QuestionId, approves, "person", Token)
+                : (await api).AnswerAsync(question, approves)
+        );
     }
 
     public async Task ResolveDoubtsOfEndedRunsAsync()
@@ -178,6 +206,23 @@ internal sealed class Trial
         foreach (var change in Oracle.ChangesIn(view))
             Tell(change);
         Oracle.Check(view, Oracle.ErasedMarkers is [_, ..] markers ? await Installation.FindAsync(markers) : []);
+    }
+
+    private async Task SendAsync(HttpApi api, Request request)
+    {
+        var isRepeat = Oracle.WasAccepted(request);
+        var (runId, refusal) = await api.SendAsync(request, Customer);
+        Tell($"over HTTP, r{request.Number} is {(runId is null ? $"refused: {refusal}" : $"accepted as run {$"{runId}"[^6..]}")}");
+        if (runId is { } id)
+            Oracle.Accepted(new Send(request), id, isLost: false);
+        else
+            Oracle.Refused(request);
+        Oracle.Saw(
+            runId is null ? Outcome.RefusedOverHttp
+            : isRepeat ? Outcome.RepeatOverHttp
+            : request.IsTurn ? Outcome.TurnOverHttp
+            : Outcome.SubmittedOverHttp
+        );
     }
 
     /// <summary>A new prompt holds a strict agent that has acted. The operator lets it keep the model's answers.</summary>
