@@ -63,7 +63,7 @@ internal sealed class ToolConversations(
             await AwaitAdmissionAsync(runId, slot is null ? TimeSpan.Zero : UsualAdmission, cancellationToken);
             turn =
                 await FindByMessageAsync(conversation, id, cancellationToken)
-                ?? throw new ToolRefusal(RefusalCode.Gone, "The message belongs to a conversation that has been deleted. Use a new id.");
+                ?? await DeletedTurnAsync(runId, id, input, cancellationToken);
         }
         // With shared keys, the id may be that of another caller's message.
         if (
@@ -186,6 +186,34 @@ internal sealed class ToolConversations(
             };
             throw new ToolRefusal(code, refused.Message);
         }
+    }
+
+    /// <summary>Rebuilds the turn of a message that is repeated after its conversation was deleted. A refusal would make the caller send it as a new one.</summary>
+    private async Task<StoredTurn> DeletedTurnAsync(Guid runId, string messageId, JsonElement input, CancellationToken cancellationToken)
+    {
+        var run =
+            await runReads.FindAsync(runId, cancellationToken)
+            ?? throw new ToolRefusal(RefusalCode.Gone, "The message belongs to a conversation that has been deleted.");
+        var status = run switch
+        {
+            { EndedAt: null } => TurnStatus.Running,
+            { Status: RunInfo.Completed } => TurnStatus.Completed,
+            { Status: RunInfo.Cancelled } => TurnStatus.Cancelled,
+            { Status: RunInfo.Expired } => TurnStatus.Expired,
+            _ => TurnStatus.Failed,
+        };
+        var outcome = status == TurnStatus.Completed ? await runReads.OutcomeAsync(runId, withDetail: false, cancellationToken) : null;
+        return new(
+            Guid.Empty,
+            Number: 0,
+            runId,
+            messageId,
+            status,
+            input.GetRawText(),
+            outcome?.Output?.GetRawText(),
+            run.AcceptedAt,
+            run.EndedAt
+        );
     }
 
     private async Task AwaitAdmissionAsync(Guid runId, TimeSpan wait, CancellationToken cancellationToken)

@@ -106,7 +106,7 @@ internal sealed record ApiMessageReceipt(string Id, [property: Description("Whet
 internal sealed record ApiTurnList([property: Description("The oldest first.")] IReadOnlyList<ApiTurn> Turns);
 
 internal sealed record ApiTurn(
-    int Number,
+    [property: Description("From 1. It is 0 for a message that is repeated after its conversation was deleted.")] int Number,
     [property: Description("The message's id.")] string Id,
     Guid RunId,
     [property: Description("queued or running; finally completed, failed, cancelled, expired or rejected.")] string Status,
