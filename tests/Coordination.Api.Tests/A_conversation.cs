@@ -87,14 +87,15 @@ public sealed class A_conversation(Shop shop)
     }
 
     [Fact]
-    public async Task That_is_deleted_does_not_answer_a_message_again()
+    public async Task That_is_deleted_answers_a_repeated_message_with_its_first_run()
     {
-        await Caller.PostAsync($"{Chat}/turns?wait=15", Say("1", "a"));
+        var first = await Caller.PostAsync($"{Chat}/turns?wait=15", Say("1", "a"));
 
         (await Caller.SendAsync("DELETE", Chat)).ShouldHave(204);
 
         (await Caller.GetAsync($"{Chat}/turns"))["turns"].ShouldBe("[]");
-        (await Caller.PostAsync($"{Chat}/turns", Say("1", "a"))).ShouldBeRefused(410, "GONE");
+        var repeat = (await Caller.PostAsync($"{Chat}/turns", Say("1", "a"))).ShouldHave(200);
+        (repeat["runId"], repeat["reply/text"], repeat["number"]).ShouldBe((first["runId"], "You said: a", "0"));
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using Coordination.Contracts;
 using Coordination.Workers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;

@@ -74,7 +74,12 @@ public sealed class An_A2A_agent(Shop shop)
         var script = Path.Combine(ManualBlock.Root, "tests", "Coordination.Api.Tests", "clients", "a2a.mjs");
         string[] arguments = [script, shop.Url + Support, $"Bearer {ApiApplication.Token(subject)}"];
         using var node = Process.Start(
-            new ProcessStartInfo("node", arguments) { RedirectStandardOutput = true, RedirectStandardError = true }
+            new ProcessStartInfo("node", arguments)
+            {
+                UseShellExecute = false,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            }
         )!;
         try
         {

@@ -66,7 +66,7 @@ internal sealed class ApiClient(string url, string? token)
         var events = new List<JsonElement>();
         while ((events.Count == 0 || !isLast(events[^1])) && await reader.ReadLineAsync(late.Token) is { } line)
         {
-            if (line.StartsWith("data: "))
+            if (line.StartsWith("data: ", StringComparison.Ordinal))
                 events.Add(JsonElement.Parse(line[6..]));
         }
         return events;

@@ -4,7 +4,6 @@ using System.Text.Json;
 using Coordination.Api.Tests;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Tests.SignIn;
-using Coordination.Persistence;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;

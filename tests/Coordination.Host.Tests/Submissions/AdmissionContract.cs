@@ -188,7 +188,7 @@ public abstract class AdmissionContract(AdmissionSite site)
         );
 
         refusal.Cause.ShouldBe(AdmissionRefusal.CallerSpending);
-        refusal.RetryAfter.ShouldBe(DateTime.UtcNow.Date.AddDays(1) - DateTime.UtcNow, TimeSpan.FromMinutes(1));
+        refusal.RetryAfter.ShouldBe(TimeSpan.FromDays(1) - TimeProvider.System.GetUtcNow().TimeOfDay, TimeSpan.FromMinutes(1));
         await Runs.SubmitAsync(PlanOf("work", new(Usd: 100)), options, Token);
         await CompleteAsync(await Runs.SubmitAsync(PlanOf("work"), new() { Requester = "spender" }, Token));
     }

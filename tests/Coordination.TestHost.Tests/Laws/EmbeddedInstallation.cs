@@ -19,8 +19,6 @@ internal sealed class EmbeddedInstallation : Installation
     private readonly TimeSpan keepConversations;
     private readonly TestDatabase database;
     private CoordinationTestHost host = null!;
-    private Task<HttpApi>? api;
-    private object? apiGate;
 
     private EmbeddedInstallation(TimeSpan keepConversations) =>
         (this.keepConversations, database) = (keepConversations, new TestDatabase(PathOf("live.db")));
@@ -28,8 +26,6 @@ internal sealed class EmbeddedInstallation : Installation
     public override RunClient Runs => host.Runs;
 
     public override IServiceProvider Operator => host.Services;
-
-    public override Task<HttpApi> Api => LazyInitializer.EnsureInitialized(ref api, ref apiGate, () => HttpApi.StartAsync(host.Services));
 
     /// <summary>A little more than the default of <c>LookAfter</c>.</summary>
     public override TimeSpan RepairTime => TimeSpan.FromMinutes(5);
@@ -143,7 +139,8 @@ internal sealed class EmbeddedInstallation : Installation
 
     private string PathOf(string name) => Path.Combine(folder.FullName, name);
 
-    private async Task StartAsync() =>
+    private async Task StartAsync()
+    {
         host = await CoordinationTestHost.StartOnAsync(
             database,
             coordination =>
@@ -155,11 +152,14 @@ internal sealed class EmbeddedInstallation : Installation
             Options,
             Token
         );
+        Api = new(() => HttpApi.StartAsync(host.Services));
+    }
 
     private async Task StopAsync()
     {
-        if (Interlocked.Exchange(ref api, null) is { } started)
-            await (await started).DisposeAsync();
+        if (Api is { IsValueCreated: true })
+            await (await Api.Value).DisposeAsync();
+        Api = null;
         await host.DisposeAsync();
     }
 

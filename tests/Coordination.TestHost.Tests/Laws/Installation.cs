@@ -31,7 +31,7 @@ internal abstract class Installation : IAsyncDisposable
     public abstract TimeSpan RepairTime { get; }
 
     /// <summary>The HTTP API of the running host; null if the installation has none.</summary>
-    public virtual Task<HttpApi>? Api => null;
+    public Lazy<Task<HttpApi>>? Api { get; protected set; }
 
     protected static CancellationToken Token => TestContext.Current.CancellationToken;
 

@@ -119,7 +119,7 @@ internal sealed record Cancel(Request Request) : Operation
         await (
             api is null
                 ? trial.Installation.Runs.CancelAsync(receipt.RunId, "customer", cancellationToken: Token)
-                : (await api).CancelAsync(receipt.RunId)
+                : (await api.Value).CancelAsync(receipt.RunId)
         );
 
         // The host first waits for a submission that may only be late.
@@ -225,7 +225,7 @@ internal sealed record Delete(Channel Channel) : Operation
         trial.Oracle.Deleting(Channel);
         await (
             trial.History.UsesHttp && trial.Installation.Api is { } api
-                ? (await api).DeleteAsync(Channel, trial.Customer)
+                ? (await api.Value).DeleteAsync(Channel, trial.Customer)
                 : trial.Installation.Runs.Conversation(Agents.ContractOf<Ask>(Channel), trial.Customer).DeleteAsync(Token)
         );
     }

@@ -79,7 +79,7 @@ internal sealed class Trial
             return;
         if (ApiFor(send, isLost) is { } api)
         {
-            await SendAsync(await api, request);
+            await SendAsync(await api.Value, request);
             return;
         }
 
@@ -105,13 +105,14 @@ internal sealed class Trial
     }
 
     /// <summary>Returns the HTTP API if the request has been sent only through it, so that its caller owns the run.</summary>
-    public Task<HttpApi>? ApiOf(Request request) => History.UsesHttp && !sentByClient.ContainsKey(request.Id) ? Installation.Api : null;
+    public Lazy<Task<HttpApi>>? ApiOf(Request request) =>
+        History.UsesHttp && !sentByClient.ContainsKey(request.Id) ? Installation.Api : null;
 
     /// <summary>
     /// Chooses the way of a request. An idempotency key belongs to one way, so a submission always takes HTTP. A turn takes the client if it needs a
     /// feature of it, and the client may repeat what was sent over HTTP.
     /// </summary>
-    public Task<HttpApi>? ApiFor(Send send, bool isLost)
+    public Lazy<Task<HttpApi>>? ApiFor(Send send, bool isLost)
     {
         if (send.Request.IsTurn && (isLost || send != new Send(send.Request)))
             sentByClient[send.Request.Id] = true;
@@ -169,7 +170,7 @@ internal sealed class Trial
         await (
             api is null
                 ? People.AnswerAsync(question.RunId, question.StepId, question.QuestionId, approves, "person", Token)
-                : (await api).AnswerAsync(question, approves)
+                : (await api.Value).AnswerAsync(question, approves)
         );
     }
 
