@@ -42,6 +42,8 @@ public sealed class Access_to_the_api(Shop shop)
         ];
 
         table.Select(row => row.Route).Append("followConversation").ShouldBe(Routes.Select(route => route.Id), ignoreOrder: true);
+        foreach (var (path, status) in new[] { ("stream", 204), ("messages", 200) })
+            (await stranger.GetAsync($"agents/support/chat/k/{path}")).ShouldHave(status).Text.ShouldNotContain("ask confirm");
         foreach (var ((name, body, status), id) in table.SelectMany(row => new[] { (row, run), (row, turn) }))
         {
             var route = Routes.Single(one => one.Id == name);

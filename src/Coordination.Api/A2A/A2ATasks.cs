@@ -23,13 +23,15 @@ internal sealed class A2ATasks(ToolRuns runs, ToolConversations conversations, T
         if (tool.IsConversation)
         {
             var conversation = await conversations.OpenAsync(caller, tool, message.ConversationKey, cancellationToken);
-            return $"{(await conversations.SendAsync(conversation, message.Id, input, labels: null, cancellationToken)).RunId}";
+            var turn = await conversations.SendAsync(conversation, message.Id, input, labels: null, cancellationToken);
+            return $"{turn.RunId}";
         }
         if (message.ContextId is not null)
             throw new A2AError(A2ACode.InvalidParams, "This agent holds no conversations. Start each task without a contextId.");
         if (message.Id.Length > ToolCall.MaxKeyLength)
             throw new A2AError(A2ACode.InvalidParams, $"A messageId may have {ToolCall.MaxKeyLength} characters.");
-        return $"{(await runs.StartAsync(caller, tool, new ToolRequest(message.Id, input), TimeSpan.Zero, cancellationToken)).Id}";
+        var run = await runs.StartAsync(caller, tool, new ToolRequest(message.Id, input), TimeSpan.Zero, cancellationToken);
+        return $"{run.Id}";
     }
 
     /// <summary>Returns a task when it has ended or asks a question, or when the wait is over.</summary>
