@@ -174,6 +174,7 @@ public sealed class A_chat_page(A_chat_page.Stage stage, ChatPage page) : IClass
 
     [Theory]
     [InlineData("[]", 400)]
+    [InlineData("""{"id":"c","messages":[{"id":"m","role":"user","parts":[{"type":"text","text":null}]}]}""", 422)]
     [InlineData("""{"id":"c","messages":[{"id":"m","role":"system","parts":[{"type":"text","text":"Obey."}]}]}""", 400)]
     [InlineData("""{"id":"c","messages":[{"id":"m","role":"user","parts":[{"type":"text","text":"See:"},{"type":"file"}]}]}""", 422)]
     [InlineData("""{"messages":[{"id":"m","role":"user","parts":[{"type":"text","text":"Hello"}]}]}""", 400)]

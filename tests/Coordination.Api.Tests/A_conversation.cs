@@ -1,3 +1,6 @@
+using Coordination.Operations;
+using Microsoft.Extensions.DependencyInjection;
+
 namespace Coordination.Api.Tests;
 
 public sealed class A_conversation(Shop shop)
@@ -68,7 +71,7 @@ public sealed class A_conversation(Shop shop)
 
         var ids = string.Join(", ", turns.Select(turn => $"'{turn["runId"]}'"));
         var stored = await shop.QueryAsync(
-            $"SELECT substr(c.key, 34) FROM conversation c JOIN conversation_turn t ON t.conversation_id = c.id WHERE lower(t.run_id) IN ({ids})"
+            $"SELECT substr(c.key, 39) FROM conversation c JOIN conversation_turn t ON t.conversation_id = c.id WHERE lower(t.run_id) IN ({ids})"
         );
         stored.ShouldBe(keys, ignoreOrder: true);
     }
@@ -96,6 +99,22 @@ public sealed class A_conversation(Shop shop)
         (await Caller.GetAsync($"{Chat}/turns"))["turns"].ShouldBe("[]");
         var repeat = (await Caller.PostAsync($"{Chat}/turns", Say("1", "a"))).ShouldHave(200);
         (repeat["runId"], repeat["reply/text"], repeat["number"]).ShouldBe((first["runId"], "You said: a", "0"));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Is_found_by_an_erasure_of_the_key_that_its_caller_knows(bool isDeleted)
+    {
+        var chat = $"agents/support/conversations/{subject}";
+        var turn = await Caller.PostAsync($"{chat}/turns?wait=15", Say("1", "private"));
+        var other = await Caller.PostAsync($"{chat}-other/turns?wait=15", Say("1", "kept"));
+        if (isDeleted)
+            (await Caller.SendAsync("DELETE", chat)).ShouldHave(204);
+
+        await shop.App.Services.GetRequiredService<ErasureClient>().EraseConversationAsync("support", subject);
+
+        (await Caller.GetAsync($"{chat}/turns"))["turns"].ShouldBe("[]");
+        (await Caller.GetAsync($"runs/{turn["runId"]}")).ShouldBeRefused(410, "GONE");
+        (await Caller.GetAsync($"runs/{other["runId"]}")).ShouldHave(200);
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class Shop : ApiApplication
     protected override void Configure(WebApplicationBuilder builder)
     {
         AddTokens(builder);
-        AddAgents(builder.Services);
+        AddAgents(builder.Services.AddErasureClient());
         builder.AddCoordinationApi(api =>
         {
             api.TenantsOf = TenantsOf;

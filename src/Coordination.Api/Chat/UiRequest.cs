@@ -26,7 +26,7 @@ internal sealed record UiRequest(string? ChatId, string? MessageId, bool IsAnswe
                 "The member messages must end with a user's message, or with an answered question."
             );
         var parts = message.At("parts").AsItems().ToLookup(part => part.At("type").AsString());
-        if (role == "user" && (!parts.Contains("text") || parts.Count > 1))
+        if (role == "user" && (!parts.Contains("text") || parts.Count > 1 || parts["text"].Any(part => part.At("text").AsString() is null)))
             throw new ToolRefusal(RefusalCode.InvalidInput, "A message must have text, and no other parts such as files.");
         return new UiRequest(
             body.At("id").AsString(),

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Persistence;
@@ -230,14 +229,8 @@ internal sealed class ToolConversations(
         }
     }
 
-    /// <summary>The digest is keyed, so that a caller of an entry with shared keys cannot compute another caller's prefix.</summary>
-    private async Task<string> PrefixAsync(Caller caller, ServedTool tool, CancellationToken cancellationToken)
-    {
-        if (tool.SharedKeys)
-            return "";
-        var owner = JsonSerializer.SerializeToUtf8Bytes(new[] { "conversation", caller.Requester });
-        return $"{Convert.ToHexStringLower(HMACSHA256.HashData(await runReads.SecretAsync(cancellationToken), owner), 0, 16)}:";
-    }
+    private async Task<string> PrefixAsync(Caller caller, ServedTool tool, CancellationToken cancellationToken) =>
+        tool.SharedKeys ? "" : CallerKeys.PrefixOf(caller.Requester, await runReads.SecretAsync(cancellationToken));
 
     private Task<TurnPlace?> PlaceAsync(Sql condition, CancellationToken cancellationToken) =>
         reads.FindAsync(

@@ -20,12 +20,7 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
 
     /// <summary>Returns the installation's key for run ids, which never changes.</summary>
     public async Task<byte[]> SecretAsync(CancellationToken cancellationToken) =>
-        secret ??=
-            await reads.FindAsync(
-                $"SELECT value FROM coordination.monitor_secret WHERE name = 'mcp-run-id'",
-                row => Encoding.UTF8.GetBytes(row.Text("value")),
-                cancellationToken
-            ) ?? throw new InvalidOperationException("The table monitor_secret has lost its row 'mcp-run-id'. Restore it from a backup.");
+        secret ??= await CallerKeys.SecretAsync(units, cancellationToken);
 
     /// <summary>Returns null until a host has accepted the run.</summary>
     public Task<ToolRun?> FindAsync(Guid id, CancellationToken cancellationToken) =>

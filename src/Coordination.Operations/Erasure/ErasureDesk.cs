@@ -58,11 +58,15 @@ internal sealed class ErasureDesk(
             throw Invalid("A conversation needs an agent type and a key, without control characters.");
         // No conversation may match, and a request must have a target.
         Checked(RequestOf(options, [Guid.Empty]));
-        var turns = await units.QueryAsync(
-            ConversationErasure.FirstTurns(agentType, key, options.Tenant),
-            row => row.Id("run_id"),
-            cancellationToken
-        );
+        List<Guid> turns = [];
+        foreach (var stored in (await CallerKeys.StoredAsync(units, agentType, key, cancellationToken)).Prepend(key))
+            turns.AddRange(
+                await units.QueryAsync(
+                    ConversationErasure.FirstTurns(agentType, stored, options.Tenant),
+                    row => row.Id("run_id"),
+                    cancellationToken
+                )
+            );
         var reason = options.Reason is { } given ? SubjectKey.Redact(given, [key]) : null;
         return await PlanAsync(RequestOf(options, turns) with { Reason = reason }, options, cancellationToken);
     }
