@@ -1,0 +1,137 @@
+"""Translates failures in both directions. It reports facts; the gateway decides about retries."""
+
+import asyncio
+import socket
+import traceback
+from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
+from email.utils import parsedate_to_datetime
+from uuid import UUID
+
+from ._json import JsonObject, members, milliseconds
+from .errors import ChildRunFailure, EffectFailure, Failure, InvalidRequest, PermanentFailure, TransientFailure
+
+_MOST_CHARACTERS = 32_000
+
+# By name, because the SDK does not import these clients: httpx, aiohttp, requests, openai and anthropic.
+_NOT_SENT = {"ConnectError", "ConnectTimeout", "PoolTimeout", "ClientConnectorError"}
+_TIMED_OUT = {"TimeoutException", "Timeout"}
+_BROKEN = {"NetworkError", "RemoteProtocolError", "ClientConnectionError", "ClientPayloadError", "ConnectionError"}
+_HTTP_CLIENTS = {"httpx", "httpx2", "aiohttp", "requests"}
+
+
+class InvalidInput(Exception):
+    """The step's input does not fit the agent's type."""
+
+
+class NotStarted(Exception):
+    """A call's function was not started."""
+
+
+def from_wire(wire: JsonObject) -> Failure:
+    """Make the exception for a delivered failure."""
+    message, code = wire.get("message") or "", wire.get("code")
+    retry_after = None if wire.get("retryAfterMs") is None else timedelta(milliseconds=wire["retryAfterMs"])
+    failure: Failure
+    match wire["kind"]:
+        case "effect":
+            failure = EffectFailure(
+                message,
+                code,
+                tool=wire.get("tool") or "",
+                retryable=bool(wire.get("retryable")),
+                retry_after=retry_after,
+                detail=wire.get("detail"),
+                provider_code=wire.get("providerCode"),
+            )
+        case "run":
+            run_id = UUID(wire["runId"]) if wire.get("runId") else None
+            failure = ChildRunFailure(message, code, run_id=run_id, status=wire.get("status"))
+        case "invalid":
+            failure = InvalidRequest(message, code)
+        case "permanent":
+            failure = PermanentFailure(message, code)
+        case "transient":
+            failure = TransientFailure(message, code, retry_after)
+        case _:
+            failure = Failure(message, code)
+    failure.ref = wire.get("ref")
+    return failure
+
+
+def to_wire(error: BaseException) -> JsonObject:
+    """Describe the exception that has ended a scope's code."""
+    return {
+        "kind": "unknown",
+        "type": type(error).__name__,
+        "message": _writable(str(error)[:_MOST_CHARACTERS]),
+        "traceback": _writable("".join(traceback.format_exception(error))[-_MOST_CHARACTERS:]),
+        **(_own_facts(error) or _network_facts(error)),
+    }
+
+
+def _own_facts(error: BaseException) -> JsonObject:
+    match error:
+        case asyncio.CancelledError():
+            return {"kind": "cancelled"}
+        case NotStarted():
+            return {"kind": "notStarted"}
+        case InvalidInput():
+            return {"kind": "input"}
+    for cause in _causes(error):
+        match cause:
+            case Failure(ref=int(ref)):
+                return {"ref": ref}
+            case PermanentFailure():
+                return members(kind="permanent", message=_writable(cause.message), code=cause.code)
+            case TransientFailure():
+                wait = milliseconds(cause.retry_after)
+                return members(kind="transient", message=_writable(cause.message), code=cause.code, retryAfterMs=wait)
+            case BaseExceptionGroup():
+                return next(filter(None, map(_own_facts, cause.exceptions)), {})
+    return {}
+
+
+def _network_facts(error: BaseException) -> JsonObject:
+    """Groups are not searched, because one task's refused connection does not prove that the others sent nothing."""
+    for cause in _causes(error):
+        names = {kind.__name__ for kind in type(cause).__mro__ if kind.__module__.partition(".")[0] in _HTTP_CLIENTS}
+        if facts := _status_facts(cause):
+            return facts
+        if isinstance(cause, ConnectionRefusedError | socket.gaierror) or names & _NOT_SENT:
+            return {"kind": "connect"}
+        if isinstance(cause, TimeoutError) or names & _TIMED_OUT:
+            return {"kind": "timeout"}
+        if isinstance(cause, ConnectionError) or names & _BROKEN:
+            return {"kind": "broken"}
+    return {}
+
+
+def _status_facts(error: BaseException) -> JsonObject:
+    for source in (getattr(error, "response", None), error):
+        status = getattr(source, "status_code", None) or getattr(source, "status", None)
+        headers = getattr(source, "headers", None)
+        if isinstance(status, int) and 300 <= status <= 599 and headers is not None and hasattr(headers, "get"):
+            return members(kind="status", status=status, retryAfterMs=_retry_after(str(headers.get("Retry-After"))))
+    return {}
+
+
+def _retry_after(header: str) -> int | None:
+    try:
+        wait = int(header) if header.isdecimal() else parsedate_to_datetime(header) - datetime.now(UTC)
+    except (TypeError, ValueError):
+        return None
+    return max(milliseconds(wait) or 0, 0)
+
+
+def _causes(error: BaseException | None) -> Iterator[BaseException]:
+    """Follow `raise ... from` only. An exception that was being handled says nothing about the new one."""
+    seen: set[int] = set()
+    while error is not None and id(error) not in seen:
+        seen.add(id(error))
+        yield error
+        error = error.__cause__
+
+
+def _writable(text: str) -> str:
+    return text.encode(errors="backslashreplace").decode()

@@ -1,0 +1,59 @@
+"""Converts between Python values and the JSON that crosses the connection."""
+
+import json
+from collections.abc import Callable
+from datetime import timedelta
+from functools import lru_cache
+from typing import Any, Literal, TypeAlias, get_type_hints
+
+from pydantic import ConfigDict, TypeAdapter
+
+Json: TypeAlias = Any
+JsonObject: TypeAlias = dict[str, Any]
+Duration: TypeAlias = timedelta | float
+"""A number counts seconds."""
+
+# By default, Pydantic would silently write NaN as null. This way `encode` refuses it.
+_ANY: TypeAdapter[Any] = TypeAdapter(Any, config=ConfigDict(ser_json_inf_nan="constants"))
+
+
+@lru_cache(maxsize=512)
+def adapter(kind: Any) -> TypeAdapter[Any]:
+    return _ANY if kind is Any else TypeAdapter(kind)
+
+
+def dump(value: object, kind: Any = Any) -> Json:
+    return adapter(kind).dump_python(value, mode="json", by_alias=True)
+
+
+def load(value: Json, kind: Any) -> Any:
+    # Strict models accept a date as a string only from JSON text.
+    return value if kind is Any else adapter(kind).validate_json(encode(value))
+
+
+def schema_of(kind: Any, mode: Literal["validation", "serialization"] = "validation") -> JsonObject:
+    return adapter(kind).json_schema(mode=mode)
+
+
+def encode(value: Json) -> bytes:
+    """Write one line of JSON. NaN and lone surrogates raise `ValueError`."""
+    return json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
+
+
+def members(**values: Json) -> JsonObject:
+    """Make an object of the values that are not None."""
+    return {name: value for name, value in values.items() if value is not None}
+
+
+def milliseconds(duration: Duration | None) -> int | None:
+    if duration is None:
+        return None
+    return round(1000 * (duration.total_seconds() if isinstance(duration, timedelta) else duration))
+
+
+def return_type(function: Callable[..., object]) -> Any:
+    """Return the function's return annotation, or `Any` if it has none that can be resolved."""
+    try:
+        return get_type_hints(function, include_extras=True).get("return", Any)
+    except (NameError, TypeError):
+        return Any

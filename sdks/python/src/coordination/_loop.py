@@ -1,0 +1,56 @@
+"""The event loop on which agents run."""
+
+import asyncio
+import threading
+from collections.abc import Callable
+from contextvars import Context, copy_context
+from typing import Any, TypeVar, TypeVarTuple
+
+from ._scope import FROM_THREAD, SCOPE, Scope
+
+T = TypeVar("T")
+Args = TypeVarTuple("Args")
+
+
+class TurnLoop(asyncio.SelectorEventLoop):
+    """Tells each scope about its callbacks, tasks and thread jobs. It overrides only public methods."""
+
+    def call_soon(
+        self, callback: Callable[[*Args], object], *args: *Args, context: Context | None = None
+    ) -> asyncio.Handle:
+        if scope := _scope_of(context):
+            scope.activity.mark()
+        return super().call_soon(callback, *args, context=context)
+
+    def call_soon_threadsafe(
+        self, callback: Callable[[*Args], object], *args: *Args, context: Context | None = None
+    ) -> asyncio.Handle:
+        if scope := _scope_of(context):
+            if scope.thread == threading.get_ident():
+                scope.activity.mark()
+            elif context is None:
+                # The thread's job keeps the turn open, so a request made for it would never be answered.
+                context = copy_context()
+                context.run(FROM_THREAD.set, True)
+        return super().call_soon_threadsafe(callback, *args, context=context)
+
+    def create_task(self, coro: Any, **options: Any) -> asyncio.Task[Any]:
+        task: asyncio.Task[Any] = super().create_task(coro, **options)
+        scope = _scope_of(options.get("context"))
+        # A call's tasks may outlive it: a connection pool starts its own at the first use.
+        if scope and scope.is_step:
+            scope.tasks.add(task)
+            task.add_done_callback(scope.tasks.discard, context=Context())
+        return task
+
+    def run_in_executor(self, executor: Any, func: Callable[[*Args], T], *args: *Args) -> asyncio.Future[T]:
+        scope = _scope_of(None)
+        if scope is None:
+            return super().run_in_executor(executor, func, *args)
+        submit = super().run_in_executor
+        return scope.activity.in_order(Context().run(lambda: submit(executor, func, *args)))
+
+
+def _scope_of(context: Context | None) -> Scope | None:
+    scope = SCOPE.get() if context is None else context.get(SCOPE)
+    return None if scope is None or scope.closed else scope

@@ -1,0 +1,174 @@
+"""The code of one step or one call, and its requests to the gateway."""
+
+import asyncio
+import threading
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
+from contextvars import Context, ContextVar
+from dataclasses import dataclass
+from typing import Any, TypeAlias
+
+from . import _failures
+from ._json import Json, JsonObject, encode
+from ._turn import Activity
+from .errors import CoordinationError
+
+Function: TypeAlias = Callable[[JsonObject], Awaitable[Json]]
+"""Gets the gateway's `call` message, and runs in the scope of that call."""
+
+SCOPE: ContextVar["Scope | None"] = ContextVar("coordination.scope", default=None)
+AFTER: ContextVar[int] = ContextVar("coordination.after", default=0)
+"""The id of the flow's previous request. Stored histories depend on it."""
+
+FROM_THREAD: ContextVar[bool] = ContextVar("coordination.from_thread", default=False)
+
+_MOST_REQUEST_BYTES = 48 * 1024 * 1024
+_NULLABLE = {"value", "args", "input", "payload"}
+
+
+def current_scope() -> "Scope":
+    scope = SCOPE.get()
+    if scope is None:
+        raise CoordinationError(
+            "The context was used outside its step. Use it in the agent, or in a task of the agent."
+        )
+    if scope.thread != threading.get_ident() or FROM_THREAD.get():
+        raise CoordinationError("A thread has used the context. Make the function that uses it an `async def`.")
+    return scope
+
+
+@dataclass(frozen=True, slots=True)
+class Pending:
+    """A request whose result has not been delivered."""
+
+    scope: "Scope"
+    id: int
+    future: asyncio.Future[Json]
+    functions: Mapping[str, Function]
+    on_part: Callable[[JsonObject], None] | None
+    advances: bool
+
+    async def result(self) -> Json:
+        try:
+            return await self.future
+        except asyncio.CancelledError:
+            self.cancel()
+            raise
+
+    def cancel(self) -> None:
+        """Stop waiting. The functions stay, because an effect goes on."""
+        self.future.cancel()
+        if self.advances and self.id in self.scope.pending:
+            self.scope.notify("cancel", target=self.id)
+
+
+class Scope:
+    """Collects the requests that its code makes, and sends them in one batch when none of that code is ready."""
+
+    def __init__(self, number: int, start: JsonObject, write: Callable[[bytes], None]) -> None:
+        self.number = number
+        self.start = start
+        self.thread = threading.get_ident()
+        self.activity = Activity(self._flush)
+        self.pending: dict[int, Pending] = {}
+        self.tasks: set[asyncio.Task[Any]] = set()
+        self.closed = False
+        self._write = write
+        self._batch: list[bytes] = []
+        self._last_id = 0
+        self._in_turn = False
+        self._main: asyncio.Task[Json] | None = None
+
+    @property
+    def is_step(self) -> bool:
+        return bool(self.start["scope"] == self.number)
+
+    def run(self, code: Coroutine[Any, Any, Json]) -> None:
+        """Start the scope's code in a fresh context, as its first turn."""
+        context = Context()
+        context.run(SCOPE.set, self)
+        self._in_turn = True
+        self._main = asyncio.get_running_loop().create_task(code, context=context)
+        self._main.add_done_callback(self._return, context=context)
+
+    def notify(self, op: str, /, **members: Json) -> int:
+        """Make a one-way request, and return its id."""
+        return self._post(op, members)
+
+    async def request(self, op: str, /, **members: Json) -> Json:
+        return await self.open(op, members).result()
+
+    async def immediate(self, op: str, /, **members: Json) -> Json:
+        """Make a request that the gateway answers at once, and that leaves the flow where it is."""
+        return await self.open(op, members, advances=False).result()
+
+    def open(
+        self,
+        op: str,
+        members: JsonObject,
+        *,
+        functions: Mapping[str, Function] | None = None,
+        on_part: Callable[[JsonObject], None] | None = None,
+        advances: bool = True,
+    ) -> Pending:
+        """Make a request without waiting for its result."""
+        future = asyncio.get_running_loop().create_future()
+        pending = Pending(self, self._post(op, members), future, functions or {}, on_part, advances)
+        if self.closed:
+            future.cancel()
+        else:
+            self.pending[pending.id] = pending
+        if advances:
+            AFTER.set(pending.id)
+        return pending
+
+    def deliver(self, message: JsonObject) -> None:
+        """Open a turn with the result of one request."""
+        self._in_turn = True
+        self.activity.mark()
+        pending = self.pending.pop(message["request"], None)
+        if pending is None or pending.future.done():
+            return
+        if (error := message.get("error")) is None:
+            pending.future.set_result(message.get("value"))
+        elif error["kind"] == "cancelled":
+            pending.future.cancel()
+        else:
+            pending.future.set_exception(_failures.from_wire(error))
+
+    def abort(self) -> None:
+        if self._main is not None:
+            self._main.cancel()
+
+    def close(self) -> None:
+        """Cancel the scope's code, and send nothing more."""
+        self.closed = True
+        self.abort()
+        for task in list(self.tasks):
+            task.cancel()
+        while self.pending:
+            self.pending.popitem()[1].future.cancel()
+
+    def _post(self, op: str, members: JsonObject) -> int:
+        request = {name: value for name, value in members.items() if value is not None or name in _NULLABLE}
+        # Encoding now raises in the caller, and keeps later changes of the arguments out of the request.
+        line = encode({"op": op, **request, "id": self._last_id + 1, "after": AFTER.get()})
+        if len(line) > _MOST_REQUEST_BYTES:
+            raise ValueError(f"A request has {len(line)} bytes of JSON. The limit is {_MOST_REQUEST_BYTES}.")
+        self._last_id += 1
+        if not self.closed:
+            self._batch.append(line)
+            self.activity.mark()
+        return self._last_id
+
+    def _return(self, main: asyncio.Task[Json]) -> None:
+        try:
+            self.notify("return", value=main.result())
+        except BaseException as error:
+            self.notify("return", error=_failures.to_wire(error))
+
+    def _flush(self) -> None:
+        if not self.closed and (self._batch or self._in_turn):
+            ends = b',"ends":true' if self._in_turn else b""
+            self._write(b'{"type":"batch","scope":%d,"requests":[%b]%b}' % (self.number, b",".join(self._batch), ends))
+        self._batch.clear()
+        self._in_turn = False

@@ -1,0 +1,60 @@
+"""The life of a program under a gateway."""
+
+import asyncio
+import os
+import signal
+import sys
+from collections.abc import Iterable
+from contextlib import suppress
+from typing import Any, NoReturn
+
+from ._loop import TurnLoop
+from ._worker import Worker
+from .agents import Agent
+from .backends import Backend
+from .errors import GatewayError
+
+
+def serve(agents: Iterable[Agent[Any, Any]], *, backends: Iterable[Backend] = ()) -> None:
+    """Execute the agents' steps until the gateway stops. Call it on the main thread, outside an event loop.
+
+    SIGTERM and SIGINT ask the gateway to drain. If the gateway dies, the process exits at once with code 1.
+    If there is no gateway, or it refuses the agents, the process exits with code 2.
+    """
+    worker = Worker(agents, backends=backends)
+    try:
+        with asyncio.Runner(loop_factory=TurnLoop) as runner:
+            runner.run(_serve(worker))
+    except GatewayError as error:
+        print(error, file=sys.stderr)
+        raise SystemExit(2) from None
+
+
+async def _serve(worker: Worker) -> None:
+    address, token = os.environ.get("COORDINATION_GATEWAY"), os.environ.get("COORDINATION_GATEWAY_TOKEN")
+    if not address or not token:
+        raise GatewayError(
+            "This program needs a gateway. Start it with `coordination dev -- python FILE` or "
+            "`coordination gateway -- python FILE`, or set COORDINATION_GATEWAY and COORDINATION_GATEWAY_TOKEN."
+        )
+    await worker.connect(address, token)
+    loop = asyncio.get_running_loop()
+
+    def drain(*_: object) -> None:
+        loop.call_soon_threadsafe(worker.send, {"type": "drain"})
+
+    handlers = {number: signal.signal(number, drain) for number in (signal.SIGTERM, signal.SIGINT)}
+    try:
+        if not await worker.run():
+            _crash()
+    finally:
+        for number, handler in handlers.items():
+            signal.signal(number, handler)
+
+
+def _crash() -> NoReturn:
+    """Exit without running any more of the agents' code, because another worker will continue their steps."""
+    with suppress(OSError, ValueError):
+        print("The connection to the gateway is lost.", file=sys.stderr, flush=True)
+        sys.stdout.flush()
+    os._exit(1)

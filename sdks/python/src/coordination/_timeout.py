@@ -1,0 +1,33 @@
+"""A durable time limit for a block."""
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+
+from ._json import Duration, Json, milliseconds
+from ._scope import AFTER, current_scope
+
+
+@asynccontextmanager
+async def timeout(name: str, limit: Duration) -> AsyncIterator[None]:
+    """The gateway's timer takes the place of the loop's. `asyncio.timeout` still cancels the block."""
+    before = AFTER.get()
+    timer = current_scope().open("timeout", {"name": name, "ms": milliseconds(limit)})
+    inside = True
+
+    def expire(future: asyncio.Future[Json]) -> None:
+        if inside and not future.cancelled():
+            block.reschedule(float("-inf"))
+
+    try:
+        async with asyncio.timeout(None) as block:
+            timer.future.add_done_callback(expire)
+            yield
+    except TimeoutError:
+        if block.expired() and (refusal := timer.future.exception()):
+            raise refusal from None
+        raise
+    finally:
+        inside = False
+        AFTER.set(before)
+        timer.cancel()

@@ -1,0 +1,154 @@
+"""The connection to the gateway."""
+
+import asyncio
+import json
+import time
+from collections.abc import Callable, Iterable
+from typing import Any
+
+from ._failures import NotStarted
+from ._json import Json, JsonObject, encode
+from ._loop import TurnLoop
+from ._scope import Function, Scope
+from ._version import __version__
+from .agents import Agent
+from .backends import Backend
+from .errors import GatewayError
+
+PROTOCOL = 1
+
+_MOST_LINE_BYTES = 64 * 1024 * 1024
+_CONNECT_SECONDS = 30
+_LATE_CALL_SECONDS = 5
+
+
+class Worker:
+    """Runs the scopes that the gateway opens. It needs a `TurnLoop`."""
+
+    _reader: asyncio.StreamReader
+    _writer: asyncio.StreamWriter
+
+    def __init__(
+        self,
+        agents: Iterable[Agent[Any, Any]],
+        *,
+        backends: Iterable[Backend] = (),
+        on_message: Callable[[JsonObject], None] | None = None,
+    ) -> None:
+        self._agents: dict[str, Agent[Any, Any]] = {}
+        for agent in agents:
+            if not isinstance(agent, Agent):
+                raise TypeError(f'{agent!r} is not an agent. Decorate it with @agent("NAME.v1").')
+            if self._agents.setdefault(agent.contract.name, agent) is not agent:
+                raise ValueError(f"Two agents have the contract {agent.contract.name}.")
+        self._backends = list(backends)
+        self._on_message = on_message
+        self._scopes: dict[int, Scope] = {}
+
+    async def connect(self, address: str, token: str) -> None:
+        """Announce the agents, and wait until the gateway has accepted them."""
+        if not isinstance(asyncio.get_running_loop(), TurnLoop):
+            raise GatewayError("Agents need the SDK's event loop. Start them with serve().")
+        hello = {
+            "type": "hello",
+            "protocol": PROTOCOL,
+            "token": token,
+            "sdk": f"python {__version__}",
+            "agents": [agent._announcement() for agent in self._agents.values()],
+            "backends": [backend._announcement() for backend in self._backends],
+        }
+        self._reader, self._writer = await _open(address)
+        self.send(hello)
+        reply = await self._read() or {}
+        if reply.get("type") != "welcome":
+            self.close()
+            raise GatewayError(reply.get("message") or f"The gateway at {address} has closed the connection.")
+
+    async def run(self) -> bool:
+        """Serve until the connection ends. Return whether the gateway has ended it in order."""
+        try:
+            while message := await self._read():
+                if message["type"] == "bye":
+                    return True
+                self._handle(message)
+            return False
+        finally:
+            self.close()
+
+    def send(self, message: JsonObject) -> None:
+        self._write(encode(message))
+
+    def close(self) -> None:
+        self._writer.close()
+        while self._scopes:
+            self._scopes.popitem()[1].close()
+
+    def _write(self, line: bytes) -> None:
+        if not self._writer.is_closing():
+            self._writer.write(line + b"\n")
+
+    async def _read(self) -> JsonObject | None:
+        try:
+            message: JsonObject = json.loads(await self._reader.readuntil())
+        except (asyncio.IncompleteReadError, OSError):
+            return None
+        return message
+
+    def _handle(self, message: JsonObject) -> None:
+        scope = self._scopes.get(message.get("scope", -1))
+        match message["type"]:
+            case "start":
+                self._new_scope(message, message).run(self._agents[message["contract"]]._run(message))
+            case "call":
+                parent = self._scopes.get(message["of"])
+                pending = parent.pending.get(message["request"]) if parent else None
+                function = pending.functions.get(message["function"]) if pending else None
+                self._new_scope(message, parent.start if parent else {"scope": None}).run(_call(function, message))
+            case "deliver" if scope:
+                scope.deliver(message)
+            case "part" if scope:
+                if (pending := scope.pending.get(message["request"])) and pending.on_part:
+                    pending.on_part(message)
+            case "abort" if scope:
+                scope.abort()
+            case "end" if scope and scope.is_step and message["reason"] == "suspended":
+                # A suspension is not raised, because `gather` and `TaskGroup` would end at it. Until the tasks are
+                # cancelled, the gateway learns of every request that still follows work which it cannot see.
+                asyncio.get_running_loop().call_later(_LATE_CALL_SECONDS, self._close_scope, scope)
+            case "end" if scope:
+                self._close_scope(scope)
+            case "deliver" | "part" | "abort" | "end":
+                pass
+            case _ if self._on_message:
+                self._on_message(message)
+
+    def _new_scope(self, message: JsonObject, start: JsonObject) -> Scope:
+        scope = self._scopes[message["scope"]] = Scope(message["scope"], start, self._write)
+        return scope
+
+    def _close_scope(self, scope: Scope) -> None:
+        self._scopes.pop(scope.number, None)
+        scope.close()
+
+
+async def _call(function: Function | None, message: JsonObject) -> Json:
+    not_after = message.get("notAfter")
+    # A program that was frozen may have lost its claim, and another worker may have made the call.
+    if function is None or (not_after is not None and time.time() * 1000 > not_after):
+        raise NotStarted
+    return await function(message)
+
+
+async def _open(address: str) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+    host, _, port = address.rpartition(":")
+    if not host or not port.isdecimal() or int(port) > 65535:
+        raise GatewayError(f"The gateway's address is {address!r}. Expected HOST:PORT, such as 127.0.0.1:7070.")
+    deadline = time.monotonic() + _CONNECT_SECONDS
+    while True:
+        try:
+            return await asyncio.open_connection(host.strip("[]"), int(port), limit=_MOST_LINE_BYTES)
+        except OSError as error:
+            # A sidecar may start after its program.
+            if not isinstance(error, ConnectionRefusedError) or time.monotonic() > deadline:
+                raise GatewayError(f"No gateway answers at {address}: {error}") from error
+        await asyncio.sleep(0.1)

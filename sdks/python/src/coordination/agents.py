@@ -1,0 +1,144 @@
+"""Declares agents."""
+
+import inspect
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from dataclasses import replace
+from typing import Any, Generic, TypeAlias, TypedDict, TypeVar, Unpack, get_type_hints
+
+from pydantic import ValidationError
+
+from ._failures import InvalidInput
+from ._json import Duration, Json, JsonObject, adapter, dump, load, members, milliseconds, schema_of
+from .context import Context
+from .contracts import Contract
+from .effects import EffectClass, PastEffect
+from .errors import PermanentFailure
+
+In = TypeVar("In")
+Out = TypeVar("Out")
+
+Execution: TypeAlias = Callable[[In, Context], Awaitable[Out]]
+Compensation: TypeAlias = Callable[[In, Out, Context], Awaitable[None]]
+CleanUp: TypeAlias = Callable[[In, list[PastEffect], Context], Awaitable[None]]
+
+
+class AgentOptions(TypedDict, total=False):
+    """The keyword arguments of `agent`. Each means the same as the .NET option of that name."""
+
+    concurrency: int
+    definition: str
+    continues_from: Sequence[str]
+    retry_unknown: bool
+    keep_model_answers: bool
+    keep_prompts: bool
+    wait_in_place: Duration
+    owner: str
+    contact: str
+    purpose: str
+    tools: Mapping[str, EffectClass]
+
+
+class Agent(Generic[In, Out]):
+    """A function that executes the steps of one contract. The decorator `agent` makes it."""
+
+    def __init__(self, contract: Contract[In, Out], function: Execution[In, Out], options: AgentOptions) -> None:
+        self.contract = contract
+        self.function = function
+        self._options = options
+        self._compensation: Compensation[In, Out] | None = None
+        self._clean_up: CleanUp[In] | None = None
+
+    def __repr__(self) -> str:
+        return f"<Agent {self.contract.name}>"
+
+    def compensate(self, function: Compensation[In, Out]) -> Compensation[In, Out]:
+        """Declare the function that undoes a completed step when its run fails. It gets the input and the output."""
+        self._compensation = function
+        return function
+
+    def clean_up(self, function: CleanUp[In]) -> CleanUp[In]:
+        """Declare the function that undoes the effects of a step that has not completed."""
+        self._clean_up = function
+        return function
+
+    def _announcement(self) -> JsonObject:
+        contract, options = self.contract, self._options
+        return members(
+            contract=contract.name,
+            inputSchema=contract.input_schema or schema_of(contract.input) or None,
+            outputSchema=contract.output_schema or schema_of(contract.output, "serialization") or None,
+            compensates=self._compensation is not None,
+            cleansUp=self._clean_up is not None,
+            concurrency=options.get("concurrency"),
+            definition=options.get("definition"),
+            continuesFrom=dump(options.get("continues_from")),
+            retryUnknown=options.get("retry_unknown"),
+            keepModelAnswers=options.get("keep_model_answers"),
+            keepPrompts=options.get("keep_prompts"),
+            waitInPlaceMs=milliseconds(options.get("wait_in_place")),
+            owner=options.get("owner"),
+            contact=options.get("contact"),
+            purpose=options.get("purpose"),
+            tools=dump(options.get("tools")),
+        )
+
+    async def _run(self, start: JsonObject) -> Json:
+        try:
+            value = load(start.get("input"), self.contract.input)
+        except ValidationError as error:
+            raise InvalidInput(_faults(error)) from None
+        context = Context(start)
+        match start["method"]:
+            case "execute":
+                return self._written(await self.function(value, context))
+            case "compensate" if self._compensation:
+                await self._compensation(value, load(start.get("output"), self.contract.output), context)
+            case "cleanUp" if self._clean_up:
+                await self._clean_up(value, load(start.get("effects") or [], list[PastEffect]), context)
+            case method:
+                raise PermanentFailure(f"The agent {self.contract.name} has no function for {method}.")
+        return None
+
+    def _written(self, output: Out) -> Json:
+        kind: Any = self.contract.output
+        try:
+            return dump(adapter(kind).validate_python(output), kind)
+        except ValidationError as error:
+            message = f"The output of {self.contract.name} does not fit its type: {_faults(error)}"
+            raise PermanentFailure(message, "CONTRACT_INVALID") from None
+
+
+def agent(
+    contract: str | Contract[Any, Any], /, **options: Unpack[AgentOptions]
+) -> Callable[[Execution[In, Out]], Agent[In, Out]]:
+    """Make an agent of an `async def` that takes the input and a `Context`.
+
+    The contract is a name such as `support.v1`, or a `Contract`. The function's annotations give the types that the
+    contract leaves open. After every wait or crash the function runs again from its first line, and the context
+    returns what it has recorded. So make every call to the outside through the context.
+    """
+    if not isinstance(contract, str | Contract):
+        raise TypeError('An agent needs a contract: write @agent("NAME.v1").')
+    if unknown := options.keys() - AgentOptions.__annotations__.keys():
+        raise TypeError(f"An agent has no option {min(unknown)!r}.")
+    untyped: Any = Any
+    given: Contract[Any, Any] = Contract(contract, untyped, untyped) if isinstance(contract, str) else contract
+
+    def declare(function: Execution[In, Out]) -> Agent[In, Out]:
+        parameters = list(inspect.signature(function).parameters)
+        if not inspect.iscoroutinefunction(function) or len(parameters) < 2:
+            raise TypeError(f"The agent {given.name} must be an `async def` that takes the input and the context.")
+        hints = get_type_hints(function, include_extras=True) if untyped in (given.input, given.output) else {}
+        typed = replace(
+            given,
+            input=hints.get(parameters[0], untyped) if given.input is untyped else given.input,
+            output=hints.get("return", untyped) if given.output is untyped else given.output,
+        )
+        return Agent(typed, function, options)
+
+    return declare
+
+
+def _faults(error: ValidationError) -> str:
+    """Name the places and the rules, but no value, because the message reaches logs and callers."""
+    return "; ".join(f"/{'/'.join(map(str, fault['loc']))}: {fault['msg']}" for fault in error.errors()[:10])

@@ -1,0 +1,301 @@
+"""What an agent can ask of the engine."""
+
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import AbstractAsyncContextManager, contextmanager
+from dataclasses import dataclass
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack, overload
+from uuid import UUID
+
+from . import _effects, _timeout
+from ._json import Duration, JsonObject, dump, load, milliseconds, return_type, schema_of
+from ._scope import AFTER, current_scope
+from .contracts import Contract
+from .effects import EffectClass, EffectOptions, Happened, Probe
+from .errors import Failure
+
+if TYPE_CHECKING:
+    from .agents import Agent
+
+T = TypeVar("T")
+In = TypeVar("In")
+
+
+@dataclass(frozen=True)
+class Message(Generic[T]):
+    """A message that was sent to the run."""
+
+    id: str
+    name: str
+    payload: T
+    sent_at: datetime
+
+
+@dataclass(frozen=True)
+class BudgetLeft:
+    """What the step may still spend. None means that there is no limit."""
+
+    usd: float | None
+    tokens: int | None
+
+
+class Context:
+    """One execution of a step. What it returns is recorded, and a replay gets the same values in the same order.
+
+    Use it in the agent and in any of the agent's tasks, but not in a thread. A duration is a `timedelta` or a number
+    of seconds.
+    """
+
+    def __init__(self, start: JsonObject) -> None:
+        self._start = start
+        self.run_id = UUID(start["runId"])
+        self.root_run_id = UUID(start["rootRunId"])
+        self.step_id: str = start["stepId"]
+        self.attempt: int = start["attempt"]
+        self.agent_type: str = start["contract"].rpartition(".v")[0]
+        self.tenant: str = start["tenant"]
+        self.deadline = datetime.fromisoformat(start["deadline"]) if start.get("deadline") else None
+        self.fencing_token: int | None = start.get("fencingToken")
+        self.traceparent: str | None = start.get("traceparent")
+
+    @overload
+    async def effect(
+        self,
+        name: str,
+        effect_class: EffectClass,
+        args: object,
+        function: Callable[[str], Awaitable[object]],
+        *,
+        returns: type[T],
+        probe: Callable[[str], Awaitable[Happened[T] | Probe]] | None = None,
+        decision: bool = False,
+        **options: Unpack[EffectOptions],
+    ) -> T: ...
+    @overload
+    async def effect(
+        self,
+        name: str,
+        effect_class: EffectClass,
+        args: object,
+        function: Callable[[str], Awaitable[object]],
+        *,
+        returns: object = None,
+        probe: Callable[[str], Awaitable[Happened[Any] | Probe]] | None = None,
+        decision: bool = False,
+        **options: Unpack[EffectOptions],
+    ) -> Any: ...
+    async def effect(
+        self,
+        name: str,
+        effect_class: EffectClass,
+        args: object,
+        function: Callable[[str], Awaitable[object]],
+        *,
+        returns: object = None,
+        probe: Callable[[str], Awaitable[Happened[Any] | Probe]] | None = None,
+        decision: bool = False,
+        **options: Unpack[EffectOptions],
+    ) -> Any:
+        """Change something outside, and record the result. A replay returns it without calling the function.
+
+        Args:
+            name: The tool's name.
+            effect_class: Says whether the gateway may repeat a call whose outcome is unknown.
+            args: Everything that the call depends on. A replay with other arguments is held.
+            function: Makes the call. It gets the idempotency key.
+            returns: The result's type. The default is the function's return annotation, or else plain JSON.
+            probe: Asks the target whether the call with this key has happened.
+            decision: Presents the decision of the step's ballot.
+            options: See `EffectOptions`.
+
+        Raises:
+            EffectFailure: The call has failed.
+        """
+        request = {"tool": _effects.tool_members(name, effect_class, options), "args": _effects.arguments(args)}
+        flags = {"probe": probe is not None or None, "decision": decision or None}
+        functions = {"call": _effects.calling(function)} | ({"probe": _effects.probing(probe)} if probe else {})
+        result = await current_scope().open("effect", request | flags, functions=functions).result()
+        return load(result, returns or return_type(function))
+
+    @overload
+    async def read(
+        self,
+        name: str,
+        args: object,
+        function: Callable[[], Awaitable[object]],
+        *,
+        returns: type[T],
+        **options: Unpack[EffectOptions],
+    ) -> T: ...
+    @overload
+    async def read(
+        self,
+        name: str,
+        args: object,
+        function: Callable[[], Awaitable[object]],
+        *,
+        returns: object = None,
+        **options: Unpack[EffectOptions],
+    ) -> Any: ...
+    async def read(
+        self,
+        name: str,
+        args: object,
+        function: Callable[[], Awaitable[object]],
+        *,
+        returns: object = None,
+        **options: Unpack[EffectOptions],
+    ) -> Any:
+        """Read something outside, and record it. The arguments mean the same as those of `effect`."""
+        request = {"tool": _effects.tool_members(name, "pure", options), "args": _effects.arguments(args)}
+        functions = {"call": _effects.calling(lambda _: function())}
+        result = await current_scope().open("read", request, functions=functions).result()
+        return load(result, returns or return_type(function))
+
+    async def effect_key(self, tool: str, *scope: str) -> str:
+        """Return an idempotency key that is the same in every attempt of this step."""
+        return str(await current_scope().immediate("key", tool=tool, scope=list(scope)))
+
+    async def now(self) -> datetime:
+        """Return the time, and record it."""
+        return datetime.fromisoformat(await current_scope().immediate("now"))
+
+    async def uuid(self) -> UUID:
+        """Return a new id that is the same in every replay."""
+        return UUID(await current_scope().immediate("uuid"))
+
+    async def random(self) -> float:
+        """Return a number from 0 up to 1 that is the same in every replay. Do not use it for secrets."""
+        return float(await current_scope().immediate("random"))
+
+    async def sleep(self, duration: Duration) -> None:
+        """Sleep durably, for up to 366 days. The step releases its slot, and survives restarts."""
+        await current_scope().request("sleep", ms=milliseconds(duration))
+
+    def timeout(self, name: str, limit: Duration) -> AbstractAsyncContextManager[None]:
+        """Limit an `async with` block like `asyncio.timeout`, but durably. It raises `TimeoutError`.
+
+        An effect or a child run that the block was waiting for goes on.
+        """
+        return _timeout.timeout(name, limit)
+
+    @contextmanager
+    def branch(self, name: str) -> Iterator[None]:
+        """Name the calls in a `with` block, so that a replay tells them from equal calls of a parallel task."""
+        before = AFTER.get()
+        AFTER.set(current_scope().notify("branch", name=name))
+        try:
+            yield
+        finally:
+            AFTER.set(before)
+
+    async def ask(
+        self,
+        name: str,
+        text: str,
+        answer: type[T],
+        *,
+        subject: object = None,
+        assignee: str | None = None,
+        default: tuple[Duration, T] | None = None,
+    ) -> T:
+        """Ask a person, and wait durably for the answer.
+
+        Args:
+            name: The question's id.
+            text: The question.
+            answer: The answer's type.
+            subject: The data to decide on, which is shown with the text.
+            assignee: Who should answer.
+            default: A duration, and the answer that applies when it has passed.
+        """
+        value: T = load(
+            await current_scope().request(
+                "ask",
+                name=name,
+                text=text,
+                schema=schema_of(answer),
+                subject=dump(subject),
+                assignee=assignee,
+                default=default and {"afterMs": milliseconds(default[0]), "answer": dump(default[1])},
+            ),
+            answer,
+        )
+        return value
+
+    @overload
+    async def child(self, name: str, agent: "Agent[In, T] | Contract[In, T]", input: In) -> T: ...
+    @overload
+    async def child(self, name: str, agent: str, input: object, *, returns: type[T]) -> T: ...
+    @overload
+    async def child(self, name: str, agent: str, input: object) -> Any: ...
+    async def child(
+        self, name: str, agent: "Agent[Any, Any] | Contract[Any, Any] | str", input: object, *, returns: Any = Any
+    ) -> Any:
+        """Start a child run once per name, and wait durably for its output. The agent may be in any language.
+
+        Raises:
+            ChildRunFailure: The run has not completed.
+        """
+        if not isinstance(agent, str):
+            contract = agent if isinstance(agent, Contract) else agent.contract
+            agent, returns = contract.name, contract.output
+        return load(await current_scope().request("child", name=name, contract=agent, input=dump(input)), returns)
+
+    async def send(
+        self,
+        run_id: UUID | str,
+        name: str,
+        payload: object = None,
+        *,
+        key: str | None = None,
+        message_id: str | None = None,
+    ) -> None:
+        """Send a message to a run, once."""
+        await current_scope().request(
+            "send", runId=str(run_id), name=name, payload=dump(payload), key=key, messageId=message_id
+        )
+
+    async def receive(
+        self, name: str, payload: type[T], *, timeout: Duration | None = None, key: str | None = None
+    ) -> Message[T] | None:
+        """Take the run's next message with this name, or return None. It waits durably only if it has a timeout."""
+        found = await current_scope().request("receive", name=name, key=key, timeoutMs=milliseconds(timeout))
+        if found is None:
+            return None
+        sent_at = datetime.fromisoformat(found["sentAt"])
+        return Message(found["id"], found["name"], load(found.get("payload"), payload), sent_at)
+
+    async def record(self, name: str, kind: type[T]) -> T | None:
+        """Return the value of a shared record that the step's plan declares."""
+        value = await current_scope().immediate("record", name=name)
+        return None if value is None else load(value, kind)
+
+    def set_record(self, name: str, value: object) -> None:
+        """Change a shared record. The change is stored with the step's result."""
+        current_scope().notify("set", name=name, value=dump(value))
+
+    async def budget_left(self) -> BudgetLeft:
+        """Return what the step's budgets have left, and record it."""
+        left = await current_scope().request("budget")
+        return BudgetLeft(left.get("usd"), left.get("tokens"))
+
+    def spent(self, *, usd: float = 0, tokens: int = 0) -> None:
+        """Report what a call has cost. Use it in the function of an effect or a read."""
+        current_scope().notify("spent", usd=float(usd), tokens=tokens)
+
+    def publish(self, text: str, name: str = "text") -> None:
+        """Append text to the run's live feed."""
+        current_scope().notify("publish", text=text, name=name)
+
+    def progress(self, percent: int | None = None, note: str | None = None) -> None:
+        """Report how far the step is."""
+        current_scope().notify("progress", percent=percent, note=note)
+
+    def emit(self, event: str, message: object) -> None:
+        """Emit a domain event, which is published with the step's result. Its name has the form `Namespace:Type`."""
+        current_scope().notify("emit", event=event, message=dump(message))
+
+    def missing(self, what: str, failure: Failure | None = None) -> None:
+        """Declare that the output lacks something, for example because the agent has caught this failure."""
+        current_scope().notify("missing", what=what, ref=failure.ref if failure else None)

@@ -1,0 +1,47 @@
+"""What an agent takes and returns."""
+
+import json
+from dataclasses import dataclass, field
+from os import PathLike
+from pathlib import Path
+from typing import Any, Generic, TypeVar, overload
+
+from pydantic import BaseModel, ConfigDict
+from pydantic.alias_generators import to_camel
+
+from ._json import JsonObject
+
+In = TypeVar("In")
+Out = TypeVar("Out")
+
+
+class Model(BaseModel):
+    """A Pydantic model whose JSON names are in camel case, like those of a .NET contract."""
+
+    model_config = ConfigDict(alias_generator=to_camel, populate_by_name=True)
+
+
+@dataclass(frozen=True)
+class Contract(Generic[In, Out]):
+    """A name such as `support.v1`, with the types of the input and the output.
+
+    An agent announces the schemas that are given here. Without them, it announces those of its types.
+    """
+
+    name: str
+    input: type[In]
+    output: type[Out]
+    input_schema: JsonObject | None = field(default=None, kw_only=True, repr=False, compare=False)
+    output_schema: JsonObject | None = field(default=None, kw_only=True, repr=False, compare=False)
+
+
+@overload
+def contract(path: str | PathLike[str]) -> Contract[Any, Any]: ...
+@overload
+def contract(path: str | PathLike[str], input: type[In], output: type[Out]) -> Contract[In, Out]: ...
+def contract(path: str | PathLike[str], input: Any = Any, output: Any = Any) -> Contract[Any, Any]:
+    """Read a file that `coordination contracts export` has written."""
+    match json.loads(Path(path).read_bytes()):
+        case {"name": str(name), "input": input_schema, "output": output_schema}:
+            return Contract(name, input, output, input_schema=input_schema, output_schema=output_schema)
+    raise ValueError(f"{path} is not a contract. Expected a JSON object with the members name, input and output.")
