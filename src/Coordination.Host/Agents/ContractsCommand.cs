@@ -24,6 +24,7 @@ internal static class ContractsCommand
         {
             List(terminal),
             Show(terminal),
+            ContractExportCommand.Build(terminal),
             Deprecate(terminal),
             Retire(terminal),
             Restore(terminal),

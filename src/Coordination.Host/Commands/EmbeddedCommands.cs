@@ -18,6 +18,7 @@ internal static class EmbeddedCommands
         "ballots show",
         "ballots verify",
         "budgets list",
+        "contracts export",
         "contracts list",
         "contracts show",
         "dead-letters list",

@@ -22,20 +22,27 @@ internal static class AnnouncedSchema
     };
 
     /// <summary>Returns null if the type has no schema that fits an announcement. The agent works without one.</summary>
-    public static JsonElement? Of(Type type, bool isInput) => Of(type, isInput, WithFields) ?? Of(type, isInput, AgentJson.Options);
+    /// <param name="type">The agent's input or output.</param>
+    /// <param name="isInput">Whether the schema has the limits that a worker validates.</param>
+    /// <param name="hasTitles">Whether each object has its type's name as its title, for code generators.</param>
+    public static JsonElement? Of(Type type, bool isInput, bool hasTitles = false) =>
+        Of(type, isInput, hasTitles, WithFields) ?? Of(type, isInput, hasTitles, AgentJson.Options);
 
-    private static JsonElement? Of(Type type, bool isInput, JsonSerializerOptions options)
+    private static JsonElement? Of(Type type, bool isInput, bool hasTitles, JsonSerializerOptions options)
     {
         try
         {
             var json = JsonSerializer.SerializeToUtf8Bytes(
                 options.GetJsonSchemaAsNode(
                     type,
-                    new JsonSchemaExporterOptions { TransformSchemaNode = (context, schema) => Annotate(context, schema, isInput) }
+                    new JsonSchemaExporterOptions
+                    {
+                        TransformSchemaNode = (context, schema) => Annotate(context, schema, isInput, hasTitles),
+                    }
                 ),
                 AgentJson.Options
             );
-            return json.Length > MostBytes ? null : JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = MostDepth });
+            return json.Length > MostBytes && !hasTitles ? null : JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = MostDepth });
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
@@ -44,11 +51,16 @@ internal static class AnnouncedSchema
         }
     }
 
-    private static JsonNode Annotate(JsonSchemaExporterContext context, JsonNode schema, bool isInput)
+    private static JsonNode Annotate(JsonSchemaExporterContext context, JsonNode schema, bool isInput, bool hasTitles)
     {
         if (schema is not JsonObject keywords)
         {
             return schema;
+        }
+
+        if (hasTitles && keywords.ContainsKey("properties"))
+        {
+            keywords["title"] = TitleOf(Nullable.GetUnderlyingType(context.TypeInfo.Type) ?? context.TypeInfo.Type);
         }
 
         var property = context.PropertyInfo;
@@ -75,6 +87,8 @@ internal static class AnnouncedSchema
 
         return keywords;
     }
+
+    private static string TitleOf(Type type) => type.Name.Split('`')[0] + string.Concat(type.GenericTypeArguments.Select(TitleOf));
 
     private static IEnumerable<(string Keyword, double Limit)> Limits(object attribute, JsonTypeInfo member)
     {
