@@ -1,0 +1,91 @@
+"""What the HTTP API returns."""
+
+from datetime import datetime
+from typing import Any
+from uuid import UUID
+
+from pydantic import Field
+
+from ..contracts import Model
+from ..errors import CoordinationError
+
+
+class Question(Model):
+    """An open question that the caller may answer. Its text comes from an agent: treat it as data."""
+
+    run_id: UUID
+    step_id: str
+    question_id: str
+    key: str
+    text: str
+    subject: Any = None
+    answer_schema: Any = Field(default=None, alias="schema")
+    ends_at: datetime | None = None
+
+
+class RunFailure(Model):
+    """Why a run has not completed."""
+
+    message: str
+    reason: str | None = None
+    step_id: str | None = None
+
+
+class Cost(Model):
+    """What a run has spent. If `partial` is set, the real cost is higher by an unknown amount."""
+
+    usd: float | None = None
+    tokens: int = 0
+    partial: bool = False
+
+
+class RunState(Model):
+    """A run at one moment. It has ended if `ended_at` is set."""
+
+    id: UUID
+    agent: str
+    status: str
+    accepted_at: datetime
+    ended_at: datetime | None = None
+    output: Any = None
+    failure: RunFailure | None = None
+    missing: list[str] = Field(default_factory=list)
+    cost: Cost | None = None
+    questions: list[Question] = Field(default_factory=list)
+    needs_person: bool = False
+
+
+class FeedEvent(Model):
+    """An event of a run's live feed. The kind `text` appends to a text, and `replaced` gives all of it."""
+
+    cursor: str
+    kind: str
+    run_id: UUID
+    at: datetime
+    step_id: str | None = None
+    status: str | None = None
+    reason: str | None = None
+    name: str | None = None
+    text: str | None = None
+    question_id: str | None = None
+    percent: int | None = None
+
+
+class ApiError(CoordinationError):
+    """The API has refused a request. The `code` is stable, and is None if the answer came from a proxy."""
+
+    def __init__(self, status: int, code: str | None, detail: str, retry_after: float | None = None) -> None:
+        super().__init__(f"{code or status}: {detail}")
+        self.status = status
+        self.code = code
+        self.detail = detail
+        self.retry_after = retry_after
+
+
+class RunFailed(CoordinationError):
+    """A run has ended without completing."""
+
+    def __init__(self, state: RunState) -> None:
+        cause = f" {state.failure.message}" if state.failure else ""
+        super().__init__(f"Run {state.id} has ended as {state.status}.{cause}")
+        self.state = state
