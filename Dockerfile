@@ -32,6 +32,7 @@ COPY src/Coordination.AspNetCore/*.csproj src/Coordination.AspNetCore/packages.l
 COPY src/Coordination.Monitor/*.csproj src/Coordination.Monitor/*.targets src/Coordination.Monitor/packages.lock.json src/Coordination.Monitor/
 COPY src/Coordination.Api/*.csproj src/Coordination.Api/packages.lock.json src/Coordination.Api/
 COPY src/Coordination.Mcp.Server/*.csproj src/Coordination.Mcp.Server/packages.lock.json src/Coordination.Mcp.Server/
+COPY src/Coordination.Gateway/*.csproj src/Coordination.Gateway/packages.lock.json src/Coordination.Gateway/
 COPY src/Coordination.Telemetry/*.csproj src/Coordination.Telemetry/packages.lock.json src/Coordination.Telemetry/
 COPY src/Coordination.Host/*.csproj src/Coordination.Host/packages.lock.json src/Coordination.Host/
 COPY samples/Directory.Build.targets samples/

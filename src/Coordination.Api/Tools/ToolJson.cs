@@ -14,7 +14,4 @@ internal static class ToolJson
     };
 
     public static JsonElement Of(object value) => JsonSerializer.SerializeToElement(value, Options);
-
-    public static IEnumerable<JsonProperty> AsMembers(this JsonElement value) =>
-        value.ValueKind == JsonValueKind.Object ? value.EnumerateObject() : [];
 }

@@ -44,4 +44,7 @@ internal static class UntrustedJson
 
     public static IEnumerable<JsonElement> AsItems(this JsonElement value) =>
         value.ValueKind == JsonValueKind.Array ? value.EnumerateArray() : [];
+
+    public static IEnumerable<JsonProperty> AsMembers(this JsonElement value) =>
+        value.ValueKind == JsonValueKind.Object ? value.EnumerateObject() : [];
 }

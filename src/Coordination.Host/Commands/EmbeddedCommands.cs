@@ -79,6 +79,7 @@ internal static class EmbeddedCommands
             "migrate" when arguments.GetValue<bool>("--check") => null,
             "migrate" => "the application creates and migrates its file when it starts. `migrate --check` works",
             "host" => "the application that owns the file is its only host",
+            "gateway" => "a worker needs PostgreSQL and RabbitMQ",
             "monitor" => "only the application that owns the file can serve its monitor",
             "runs watch" when arguments.GetValue<bool>("--feed") || arguments.GetValue<string>("--after") is not null =>
                 "with --feed or --after it reads a live feed, which only the application that owns the file can do. Omit both",

@@ -19,8 +19,14 @@ internal static class LogLine
         if (entry.Exception is not { } exception)
             return line;
         line += $" [{exception.GetType().Name}: {OneLine(exception.Message)}]";
-        return details ? $"{line}\n{exception}" : line;
+        return details ? $"{line}\n{exception}" : line + Traceback(exception);
     }
+
+    /// <summary>Where an agent in another language has failed. It is indented, so that no line of it passes for an event.</summary>
+    private static string Traceback(Exception exception) =>
+        exception.GetBaseException() is Gateway.ProgramException { StackTrace: { } traceback }
+            ? $"\n{traceback.TrimEnd()}".ReplaceLineEndings("\n    ")
+            : "";
 
     /// <summary>UTC time, level, category, message, the message's values, trace id and exception.</summary>
     public static string Json(LogEvent entry)

@@ -30,6 +30,7 @@ internal static class CoordinationCommand
             root.Add(option);
         root.Add(HostCommand.Build(terminal));
         root.Add(MonitorCommand.Build(terminal));
+        root.Add(GatewayCommand.Build(terminal));
         root.Add(MigrateCommand.Build(terminal));
         root.Add(SubmitCommand.Build(terminal));
         root.Add(RunsCommand.Build(terminal));

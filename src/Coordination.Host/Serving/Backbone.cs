@@ -18,16 +18,7 @@ internal static class Backbone
     {
         services.AddCoordination(coordination =>
             coordination
-                .UseRabbitMq(
-                    settings.BrokerUri ?? NoBroker,
-                    rabbit =>
-                    {
-                        rabbit.PasswordFile = settings.BrokerPasswordFile;
-                        // `migrate` has no broker.
-                        rabbit.CertificateFile = settings.BrokerUri is null ? null : settings.BrokerCertificateFile;
-                    }
-                )
-                .UsePostgres(settings.Database!.ConnectionString, store => store.PasswordFile = settings.DatabasePasswordFile)
+                .UseServers(settings)
                 .Guard(guard => settings.Configuration.GetSection(SettingNames.Guard).Bind(guard))
                 .AddRuns(runs => settings.Configuration.GetSection(SettingNames.Runs).Bind(runs))
                 .AddConsensus(consensus =>
@@ -40,6 +31,19 @@ internal static class Backbone
         services.AddMonitorSchema();
         services.Configure<OutboxOptions>(settings.Configuration.GetSection(SettingNames.Outbox));
     }
+
+    public static CoordinationBuilder UseServers(this CoordinationBuilder coordination, HostSettings settings) =>
+        coordination
+            .UseRabbitMq(
+                settings.BrokerUri ?? NoBroker,
+                rabbit =>
+                {
+                    rabbit.PasswordFile = settings.BrokerPasswordFile;
+                    // `migrate` has no broker.
+                    rabbit.CertificateFile = settings.BrokerUri is null ? null : settings.BrokerCertificateFile;
+                }
+            )
+            .UsePostgres(settings.Database!.ConnectionString, store => store.PasswordFile = settings.DatabasePasswordFile);
 
     /// <summary>What commands use to look and steer: the database alone. What they store is delivered by a running host.</summary>
     public static void AddOffice(this IServiceCollection services, HostSettings settings)

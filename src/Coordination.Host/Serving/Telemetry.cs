@@ -10,9 +10,9 @@ internal static class Telemetry
     /// <summary>If false, the host omits the spans and metrics of the libraries that it uses, which saves CPU time.</summary>
     private const string Libraries = "COORDINATION_OTEL_LIBRARIES";
 
-    public static void AddTelemetry(this IServiceCollection services, IConfiguration configuration)
+    public static void AddTelemetry(this IServiceCollection services, IConfiguration configuration, string service = "coordination-host")
     {
-        var telemetry = OtlpExport.Add(services, configuration, "coordination-host", logsByDefault: false, "MassTransit", "Npgsql");
+        var telemetry = OtlpExport.Add(services, configuration, service, logsByDefault: false, "MassTransit", "Npgsql");
         if (telemetry is null || string.Equals(configuration[Libraries], "false", StringComparison.OrdinalIgnoreCase))
             return;
         telemetry

@@ -17,6 +17,9 @@ internal static class SettingNames
     public const string Runs = "Coordination:Runs";
     public const string Guard = "Coordination:Guard";
 
+    /// <summary>The leases and grace periods of a gateway.</summary>
+    public const string Worker = "Coordination:Worker";
+
     /// <summary>A file with voters and policies.</summary>
     public const string ConsensusFile = "Coordination:ConsensusFile";
 
@@ -50,6 +53,7 @@ internal static class SettingNames
         Outbox,
         Runs,
         Guard,
+        Worker,
         ConsensusFile,
         Monitor,
         Mcp,

@@ -80,6 +80,7 @@ internal static class SettingsReader
         Section<OutboxOptions>(configuration, SettingNames.Outbox, problems);
         Section<RunsOptions>(configuration, SettingNames.Runs, problems);
         Section<GuardOptions>(configuration, SettingNames.Guard, problems);
+        Section<Workers.WorkerOptions>(configuration, SettingNames.Worker, problems);
         settings = settings with { Monitor = Monitor(configuration, problems) };
         if (needs.HasFlag(Needs.Broker) && configuration[SettingNames.ConsensusFile] is { Length: > 0 } consensus)
             problems.AddRange(

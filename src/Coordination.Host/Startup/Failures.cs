@@ -14,6 +14,7 @@ internal static class Failures
         exception switch
         {
             CommandFailure known => known,
+            Gateway.GatewayException refused => new(ExitCode.Usage, refused.Message),
             SchemaOutdatedException outdated => new(ExitCode.PendingMigrations, outdated.Message, [.. outdated.Pending]),
             OptionsValidationException options => new(ExitCode.Usage, string.Join('\n', options.Failures)),
             AggregateException { InnerExceptions: var several } when several.All(one => one is OptionsValidationException) => new(

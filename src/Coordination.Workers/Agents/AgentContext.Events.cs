@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
@@ -29,14 +30,30 @@ public abstract partial class AgentContext
             () => DomainEvents.Write(message)
         );
         var emitted = new StepEvent { Type = DomainEvents.TypeNameOf(message.GetType()), Message = json };
-        var fault =
-            !MayEmit ? "a compensation or a vote has no result to publish it with"
-            : !EventRules.IsType(emitted.Type) || DomainEvents.IsRenamed(message.GetType())
+        var nameFault =
+            !EventRules.IsType(emitted.Type) || DomainEvents.IsRenamed(message.GetType())
                 ? "its type must be in a namespace and have an ASCII name, without type arguments, [EntityName] and [MessageUrn]"
-            : SessionIfAny?.Policy.EmitFault ?? EventRules.Fault([.. Events, emitted]) ?? LossIn(message, emitted);
+                : null;
+        EmitChecked(message.GetType().Name, emitted, nameFault, () => LossIn(message, emitted));
+    }
+
+    /// <summary>Emits an event of an agent in another language.</summary>
+    internal void Emit(string type, JsonElement message) =>
+        EmitChecked(
+            Text.Bounded(type, 200),
+            new StepEvent { Type = type, Message = message },
+            EventRules.IsType(type) ? null : "its name must have the form Namespace:Type",
+            loss: () => null
+        );
+
+    private void EmitChecked(string name, StepEvent emitted, string? nameFault, Func<string?> loss)
+    {
+        var fault = !MayEmit
+            ? "a compensation or a vote has no result to publish it with"
+            : nameFault ?? SessionIfAny?.Policy.EmitFault ?? EventRules.Fault([.. Events, emitted]) ?? loss();
         if (fault is not null)
         {
-            throw new PermanentFailure($"{message.GetType().Name} was not emitted: {fault}.", ReasonCode.ContractInvalid);
+            throw new PermanentFailure($"{name} was not emitted: {fault}.", ReasonCode.ContractInvalid);
         }
 
         if (SessionIfAny is { } session)

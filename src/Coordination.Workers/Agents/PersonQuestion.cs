@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Coordination.Workers;
 
 /// <summary>A question for <see cref="AgentContext.AskPersonAsync{T}"/>.</summary>
@@ -25,4 +27,11 @@ public sealed class PersonQuestion<T>(string text)
     /// stays open meanwhile. An answer cancels the code's token, and is returned after the code has ended. If the code throws, the call throws.
     /// </summary>
     public (TimeSpan After, Func<CancellationToken, Task> Send)? Reminder { get; init; }
+
+    /// <summary>Takes the place of the schema of <typeparamref name="T"/>, for an agent in another language.</summary>
+    internal AnswerForm? Form { get; init; }
 }
+
+/// <param name="Schema">The JSON Schema that the person is shown.</param>
+/// <param name="FaultOf">Returns why an answer does not fit, or null.</param>
+internal sealed record AnswerForm(JsonElement Schema, Func<JsonElement, string?> FaultOf);

@@ -12,6 +12,7 @@ internal sealed record QuestionTerms(TimeSpan? OpenFor = null)
     public JsonElement? Subject { get; private init; }
     public string? Assignee { get; init; }
     public JsonElement? DefaultAnswer { get; private init; }
+    public AnswerForm? Form { get; private init; }
 
     /// <summary>Ignores members that have their declared default, so that a new optional member does not ask people again.</summary>
     private string? SubjectHash { get; init; }
@@ -25,6 +26,7 @@ internal sealed record QuestionTerms(TimeSpan? OpenFor = null)
                 Subject = question.Subject is null ? null : StoredValue.Write(question.Subject, "The question's subject", warnOrRefuse),
                 SubjectHash = question.Subject is null ? null : ArgumentHash.Of(question.Subject),
                 Assignee = question.Assignee,
+                Form = question.Form,
                 DefaultAnswer = question.Default is { } fallback
                     ? StoredValue.Write(fallback.Answer, "The question's default answer", warnOrRefuse)
                     : null,

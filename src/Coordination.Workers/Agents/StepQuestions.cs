@@ -30,12 +30,15 @@ internal sealed partial class StepQuestions(
         var note = "";
         if (answers.TryGetValue(id, out var answer))
         {
-            if (AgentValue.TryRead<T>(answer, "answer", out value, out var problem))
+            var fault = AgentValue.TryRead<T>(answer, "answer", out value, out var problem)
+                ? terms.Form?.FaultOf(answer)
+                : problem!.Message;
+            if (fault is null)
             {
                 return null;
             }
 
-            note = $"The last answer was refused ({Text.Bounded(problem!.Message, 300).TrimEnd('.')}). ";
+            note = $"The last answer was refused ({Text.Bounded(fault, 300).TrimEnd('.')}). ";
         }
 
         if (question.Length > InputRequired.MaxQuestionLength)
@@ -60,7 +63,8 @@ internal sealed partial class StepQuestions(
         }
 
         var text = note.Length + question.Length <= InputRequired.MaxQuestionLength ? note + question : question;
-        return new InputRequiredException(id, text, AgentJson.SchemaOf<T>(), terms.OpenFor)
+        var schema = terms.Form is { } form ? JsonSerializer.SerializeToNode(form.Schema) : AgentJson.SchemaOf<T>();
+        return new InputRequiredException(id, text, schema, terms.OpenFor)
         {
             Subject = terms.Subject,
             Assignee = terms.Assignee,

@@ -70,6 +70,9 @@ public sealed class PerformedEffect
     /// <summary>Whether the call's outcome is unknown. It may have taken effect, or may still do so.</summary>
     public bool IsInDoubt => state.Status != EffectStatus.Succeeded;
 
+    /// <summary>The arguments and the result as JSON, as far as the journal has them.</summary>
+    internal (byte[]? Arguments, byte[]? Result) Kept => (state.Args, result);
+
     /// <summary>Reads the call's arguments. Those of a model's tool call are an object with one member for each parameter.</summary>
     /// <exception cref="PermanentFailure">They do not fit <typeparamref name="T"/>, or were too large for the journal.</exception>
     public T Arguments<T>() =>

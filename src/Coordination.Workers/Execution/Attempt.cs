@@ -69,6 +69,18 @@ internal sealed class Attempt : IDisposable
         }
     }
 
+    /// <summary>For how long no other worker can take over, even if the lease is not renewed.</summary>
+    public TimeSpan LeaseLeft
+    {
+        get
+        {
+            lock (gate)
+            {
+                return trusted - time.GetElapsedTime(renewedAt);
+            }
+        }
+    }
+
     /// <summary>Starts the timeout and the working time now, for an attempt that has waited for its slot. The lease is not affected.</summary>
     public void RestartClock()
     {

@@ -132,6 +132,8 @@ internal sealed class ClaimJournal(
     public Task<StoredRunMessage?> NextMessageAsync(string name) =>
         CertainlyAsync(() => MessageStore.Of(units.Dialect).NextAsync(units, Claim, name));
 
+    public TimeSpan? LeaseLeft => attempt.LeaseLeft;
+
     public void ThrowIfLost()
     {
         if (attempt.IsLost)

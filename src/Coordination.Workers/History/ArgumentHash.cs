@@ -35,7 +35,7 @@ internal static class ArgumentHash
     }
 
     // Of a member that a model has written twice, the last one counts.
-    private static JsonNode? WithoutNulls(JsonElement json) =>
+    public static JsonNode? WithoutNulls(JsonElement json) =>
         json.ValueKind switch
         {
             JsonValueKind.Object => new JsonObject(

@@ -29,7 +29,9 @@ internal sealed partial class ScopeScheduler
     public int Deliveries => deliveredAt.Count;
 
     /// <summary>Whether the scope's code is executing, as opposed to awaiting or blocking on something.</summary>
-    public bool IsBusy => Threads.AreRunning && !(Step.Elapsed - ActiveAt > BlockedAfter && Threads.AreBlocked);
+    public bool IsBusy => IsThreadBusy || Volatile.Read(ref heldTurns) > 0;
+
+    private bool IsThreadBusy => Threads.AreRunning && !(Step.Elapsed - ActiveAt > BlockedAfter && Threads.AreBlocked);
 
     /// <summary>Has a pool thread check what can happen next.</summary>
     public void Wake()

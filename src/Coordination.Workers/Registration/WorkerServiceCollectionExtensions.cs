@@ -145,7 +145,7 @@ public static class WorkerServiceCollectionExtensions
     public static IServiceCollection AddWorkersSchema(this IServiceCollection services) =>
         services.AddSchemaModule<PostgresWorkersDbContext, SqliteWorkersDbContext>(WorkersDbContext.Module);
 
-    private static IServiceCollection Add<T>(this IServiceCollection services, AgentRegistration agent)
+    internal static IServiceCollection Add<T>(this IServiceCollection services, AgentRegistration agent)
         where T : class
     {
         var setup = WorkerSetup.Of(services);

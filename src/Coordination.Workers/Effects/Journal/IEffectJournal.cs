@@ -24,6 +24,9 @@ internal interface IEffectJournal
     /// <summary>Throws if the lease may have expired. This is the last check before a call.</summary>
     void ThrowIfLost();
 
+    /// <summary>For how long no other worker can take over; null without a lease.</summary>
+    TimeSpan? LeaseLeft => null;
+
     /// <summary>The database clock as this process knows it.</summary>
     DateTimeOffset Now { get; }
 

@@ -31,6 +31,9 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
     /// <summary>Throws if the lease may have expired. This is the last check before a call.</summary>
     public void ThrowIfLost() => journal.ThrowIfLost();
 
+    /// <inheritdoc cref="IEffectJournal.LeaseLeft"/>
+    public TimeSpan? LeaseLeft => journal.LeaseLeft;
+
     public Task<IReadOnlyList<JournalRecord>> LoadAsync(CancellationToken cancellationToken) => journal.LoadAsync(cancellationToken);
 
     /// <inheritdoc cref="IEffectJournal.ReadAsync"/>

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 
-namespace Coordination.Api;
+namespace Coordination.Client;
 
 /// <summary>
 /// The JSON Schema keywords of an operator's input schema. The agent does not know this schema, so the server enforces all of it, and refuses a schema with a

@@ -1,0 +1,53 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Coordination.Gateway;
+
+/// <summary>Makes a worker of a program's agents.</summary>
+internal static class GatewayServices
+{
+    /// <summary>Adds the agents and backends of the program's <c>hello</c>. The application stops when the program asks for it.</summary>
+    /// <exception cref="GatewayException">The <c>hello</c> is invalid. The program has been told why.</exception>
+    public static IServiceCollection AddRemoteAgents(this IServiceCollection services, ProgramConnection program)
+    {
+        try
+        {
+            foreach (var agent in RemoteAdapter.AgentsOf(program))
+            {
+                services.Add<RemoteAgent>(agent);
+            }
+
+            foreach (var backend in program.Hello.Items("backends"))
+            {
+                services.AddBackend(
+                    backend.Text("name"),
+                    options =>
+                    {
+                        options.MaxConcurrency = backend.Count("maxConcurrency");
+                        options.CallsPerMinute = backend.Count("callsPerMinute");
+                        options.TokensPerMinute = backend.Number("tokensPerMinute");
+                    }
+                );
+            }
+        }
+        catch (ArgumentException invalid)
+        {
+            program.Refuse(Text.Cause(invalid));
+            throw new GatewayException($"The program was refused. {Text.Cause(invalid)}", invalid);
+        }
+
+        return services.AddHostedService(provider => new ProgramLifetime(program, provider.GetService<IHostApplicationLifetime>()));
+    }
+
+    private sealed class ProgramLifetime(ProgramConnection program, IHostApplicationLifetime? application) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            program.Welcome();
+            _ = program.Draining.ContinueWith(_ => application?.StopApplication(), TaskScheduler.Default);
+            return Task.CompletedTask;
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

@@ -1,0 +1,139 @@
+using System.Diagnostics;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.Gateway;
+
+/// <summary>Stands for the class of an agent whose code is in the program.</summary>
+internal sealed class RemoteAgent;
+
+/// <summary>Executes the steps of one contract in the program.</summary>
+/// <param name="program">The program.</param>
+/// <param name="agent">The agent's entry in its <c>hello</c>.</param>
+internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent) : AgentAdapter
+{
+    private static readonly ContextRequests OfContext = new();
+
+    public override bool Compensates => agent.Flag("compensates");
+
+    public override bool CleansUp => agent.Flag("cleansUp");
+
+    public override ContractSchemas? Schemas { get; } =
+        (agent.Member("inputSchema") ?? agent.Member("outputSchema")) is null
+            ? null
+            : new() { Input = agent.Member("inputSchema"), Output = agent.Member("outputSchema") };
+
+    /// <exception cref="ArgumentException">The <c>hello</c> has no agent, or an invalid one.</exception>
+    public static IReadOnlyList<AgentRegistration> AgentsOf(ProgramConnection program) =>
+        program.Hello.Items("agents") is [_, ..] agents
+            ? [.. agents.Select(agent => RegistrationOf(program, agent))]
+            : throw new ArgumentException("The program serves no agent.");
+
+    public override async Task<JsonElement> ExecuteAsync(
+        IServiceProvider services,
+        JsonElement input,
+        AgentContext context,
+        CancellationToken cancellationToken
+    )
+    {
+        Read(input, validatesNested: false);
+        var output = AgentValue.Write(await RunAsync("execute", [], services, input, context, cancellationToken));
+        return Schemas?.Output is { } schema && RemoteContracts.OutputFault(schema, output) is { } fault
+            ? throw new PermanentFailure($"The output does not fit the contract. {fault}", ReasonCode.ContractInvalid)
+            : output;
+    }
+
+    public override Task CompensateAsync(
+        IServiceProvider services,
+        JsonElement input,
+        JsonElement output,
+        AgentContext context,
+        CancellationToken cancellationToken
+    ) =>
+        Compensates
+            ? RunAsync("compensate", new() { ["output"] = NodeOf(output) }, services, input, context, cancellationToken)
+            : throw new PermanentFailure(
+                $"Agent type '{context.AgentType}' cannot compensate: its program declares no compensation.",
+                ReasonCode.NonRetryable
+            );
+
+    public override Task CleanUpAsync(
+        IServiceProvider services,
+        JsonElement input,
+        PerformedEffects effects,
+        AgentContext context,
+        CancellationToken cancellationToken
+    )
+    {
+        var described = effects.All.Select(effect => new JsonObject
+        {
+            ["tool"] = effect.Tool,
+            ["major"] = effect.Major,
+            ["key"] = effect.Key,
+            ["inDoubt"] = effect.IsInDoubt,
+            ["arguments"] = effect.Kept.Arguments is { } arguments ? JsonNode.Parse(arguments) : null,
+            ["result"] = effect.Kept.Result is { } result ? JsonNode.Parse(result) : null,
+        });
+        return RunAsync("cleanUp", new() { ["effects"] = new JsonArray([.. described]) }, services, input, context, cancellationToken);
+    }
+
+    public override void Read(JsonElement input, bool validatesNested, JsonElement? output = null)
+    {
+        if (Schemas?.Input is { } schema && RemoteContracts.InputFault(schema, input) is { } fault)
+        {
+            throw new PermanentFailure(fault, ReasonCode.ContractInvalid) { IsUnread = true };
+        }
+    }
+
+    private static AgentRegistration RegistrationOf(ProgramConnection program, JsonElement agent)
+    {
+        var contract = RemoteContracts.Named(agent.Text("contract"));
+        var options = new AgentOptions
+        {
+            IsTyped = true,
+            StrictReplay = true,
+            Contract = contract.Name,
+            Definition = agent.TextOrNull("definition"),
+            RetryUnknown = agent.Flag("retryUnknown"),
+            KeepModelAnswers = agent.Flag("keepModelAnswers"),
+            KeepPrompts = agent.Flag("keepPrompts"),
+            WaitInPlace = agent.Duration("waitInPlaceMs"),
+            Owner = agent.TextOrNull("owner"),
+            Contact = agent.TextOrNull("contact"),
+            Purpose = agent.TextOrNull("purpose"),
+        };
+        options.Concurrency = agent.Count("concurrency") ?? options.Concurrency;
+        Array.ForEach(agent.Texts("continuesFrom"), options.ContinuesFrom.Add);
+        foreach (var tool in agent.Value("tools").AsMembers())
+        {
+            options.Tools[tool.Name] = RemoteTools.ClassOf(tool.Value.ToString());
+        }
+
+        return new AgentRegistration(contract.AgentType, options, typeof(RemoteAgent), new RemoteAdapter(program, agent));
+    }
+
+    private static JsonNode? NodeOf(JsonElement json) =>
+        json.ValueKind == JsonValueKind.Undefined ? null : JsonSerializer.SerializeToNode(json);
+
+    private Task<JsonElement> RunAsync(
+        string method,
+        JsonObject start,
+        IServiceProvider services,
+        JsonElement input,
+        AgentContext context,
+        CancellationToken cancellationToken
+    )
+    {
+        (start["type"], start["contract"], start["method"], start["input"]) = ("start", agent.Text("contract"), method, NodeOf(input));
+        (start["runId"], start["rootRunId"], start["stepId"]) = (context.RunId, context.RootRunId, context.StepId);
+        (start["attempt"], start["tenant"], start["deadline"]) = (context.Attempt, context.Tenant, context.Deadline);
+        (start["fencingToken"], start["traceparent"]) = (context.FencingToken, Activity.Current?.Id);
+        IRequestHandler[] handlers = [OfContext, .. services.GetService<IEnumerable<IRequestHandler>>() ?? []];
+        var execution = new RemoteExecution(program, context, services, handlers);
+        Array.ForEach(handlers, handler => handler.Describe(execution, start));
+        return RemoteScope.RunAsync(execution, start, isCall: false, cancellationToken);
+    }
+}

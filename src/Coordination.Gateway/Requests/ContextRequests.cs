@@ -1,0 +1,221 @@
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.Gateway;
+
+/// <summary>Makes the requests that are calls of <see cref="AgentContext"/>. No <c>async</c> method lies between them and the context, so each advances its flow.</summary>
+internal sealed class ContextRequests : IRequestHandler
+{
+    public bool TryMake(RemoteRequest request)
+    {
+        if (TryMakeOneWay(request.Op, request.Json, request.Execution))
+        {
+            return true;
+        }
+
+        try
+        {
+            return TryAnswer(request) || TryAwait(request);
+        }
+        catch (Exception refusal)
+        {
+            request.Await(Task.FromException<object?>(refusal), value => value);
+            return true;
+        }
+    }
+
+    private static bool TryMakeOneWay(string op, JsonElement json, RemoteExecution execution)
+    {
+        var context = execution.Context;
+        switch (op)
+        {
+            case "branch":
+                // The program leaves a branch by naming an earlier flow.
+                _ = context.Branch(json.Text("name"));
+                return true;
+            case "publish":
+                context.Publish(json.Text("text"), json.TextOrNull("name") ?? "text");
+                return true;
+            case "progress":
+                Report(context, json.Count("percent"), json.TextOrNull("note"));
+                return true;
+            case "emit":
+                context.Emit(json.Text("event"), json.Value("message").Clone());
+                return true;
+            case "missing":
+                context.Missing(json.Text("what"), execution.Errors.Referenced(json) as EffectFailure);
+                return true;
+            case "set":
+                context.Record<JsonElement?>(json.Text("name")).Set(json.Member("value"));
+                return true;
+            case "spent":
+                context.Spent(json.Amount("usd") ?? 0, json.Number("tokens") ?? 0);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private static bool TryAnswer(RemoteRequest request)
+    {
+        var (context, json) = (request.Context, request.Json);
+        object? value = request.Op switch
+        {
+            "now" => context.Now(),
+            "uuid" => context.NewId(),
+            "random" => context.NextRandom(),
+            "record" => context.Record<JsonElement?>(json.Text("name")).Value ?? JsonMembers.Null,
+            "key" => context.EffectKey(json.Text("tool"), json.Texts("scope")),
+            _ => null,
+        };
+        if (value is not null)
+        {
+            request.Answer(value);
+        }
+
+        return value is not null;
+    }
+
+    private static bool TryAwait(RemoteRequest request)
+    {
+        var (context, json, token) = (request.Context, request.Json, request.Token);
+        switch (request.Op)
+        {
+            case "effect":
+                request.Await(EffectAsync(request), value => value);
+                return true;
+            case "read":
+                var tool = RemoteTools.Read(json.Value("tool"));
+                request.Await(context.Read(tool, json.Member("args"), stop => request.CallAsync(key: null, stop)), value => value);
+                return true;
+            case "sleep":
+                request.Await(WithoutValueAsync(context.SleepAsync(DurationOf(json, "ms"), token)), value => value);
+                return true;
+            case "timeout":
+                request.Await(LimitAsync(request), value => value);
+                return true;
+            case "ask":
+                request.Await(AskAsync(request), answer => answer);
+                return true;
+            case "child":
+                var contract = RemoteContracts.Named(json.Text("contract"));
+                request.Await(context.CallAsync(json.Text("name"), contract, json.Value("input"), token), output => output);
+                return true;
+            case "send":
+                request.Await(SendAsync(request), _ => null);
+                return true;
+            case "receive":
+                request.Await(ReceiveAsync(request), message => message);
+                return true;
+            case "budget":
+                request.Await(context.BudgetLeftAsync(), left => left);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private static Task<JsonElement> EffectAsync(RemoteRequest request) =>
+        request.Context.Effect(
+            RemoteTools.Read(request.Json.Value("tool")),
+            request.Json.Member("args"),
+            (key, stop) => request.CallAsync(key, stop),
+            request.Json.Flag("probe") ? (key, stop) => ProbeAsync(request, key, stop) : null,
+            request.Json.Flag("decision") ? request.Context.Decision : null
+        );
+
+    private static async Task<ProbeAnswer<JsonElement>> ProbeAsync(RemoteRequest request, string key, CancellationToken stop)
+    {
+        var answer = await request.CallAsync(key, stop, "probe");
+        return answer.TextOrNull("outcome") switch
+        {
+            "happened" => new ProbeAnswer<JsonElement>.Happened(answer.Value("result")),
+            "didNotHappen" => new ProbeAnswer<JsonElement>.DidNotHappen(),
+            _ => new ProbeAnswer<JsonElement>.Unknown(),
+        };
+    }
+
+    /// <summary>The program's block is the work that races the limit. Its <c>cancel</c> says that the block has ended.</summary>
+    private static async Task<object?> LimitAsync(RemoteRequest request)
+    {
+        var block = new TaskCompletionSource<object?>();
+        using var ending = request.Token.Register(() => block.TrySetCanceled(request.Token));
+        request.IsTimeLimit = true;
+        try
+        {
+            return await request.Context.WithTimeoutAsync(
+                request.Json.Text("name"),
+                DurationOf(request.Json, "ms"),
+                _ =>
+                {
+                    request.Flow = ExecutionContext.Capture();
+                    return block.Task;
+                },
+                CancellationToken.None
+            );
+        }
+        catch (TimeoutException passed) when (TimeLimits.HasPassed(passed))
+        {
+            return null;
+        }
+    }
+
+    private static Task<JsonElement> AskAsync(RemoteRequest request)
+    {
+        var json = request.Json;
+        var question = new PersonQuestion<JsonElement>(json.Text("text"))
+        {
+            Subject = json.Member("subject"),
+            Assignee = json.TextOrNull("assignee"),
+            Default = json.Member("default") is { } fallback ? (DurationOf(fallback, "afterMs"), DefaultAnswerOf(fallback)) : null,
+            Form = json.Member("schema") is { } schema
+                ? new AnswerForm(schema, answer => RemoteContracts.AnswerFault(schema, answer))
+                : null,
+        };
+        return request.Context.AskPersonAsync(json.Text("name"), question, request.Token);
+    }
+
+    private static Task<MessageReceipt> SendAsync(RemoteRequest request) =>
+        request
+            .Execution.Services.GetRequiredService<RunClient>()
+            .SendAsync(
+                Guid.TryParse(request.Json.Text("runId"), out var run) ? run : throw JsonMembers.Invalid("runId", "a run's id"),
+                request.Json.Text("name"),
+                request.Json.Member("payload"),
+                request.Json.TextOrNull("messageId"),
+                request.Token
+            );
+
+    private static Task<RunMessage<JsonElement>?> ReceiveAsync(RemoteRequest request)
+    {
+        var (context, name, token) = (request.Context, request.Json.Text("name"), request.Token);
+        return (request.Json.TextOrNull("key"), request.Json.Duration("timeoutMs")) switch
+        {
+            (null, null) => context.TryReceiveAsync<JsonElement>(name, token),
+            (null, { } timeout) => context.ReceiveAsync<JsonElement>(name, timeout, token),
+            ({ } key, null) => context.TryReceiveAsync<JsonElement>(name, key, token),
+            ({ } key, { } timeout) => context.ReceiveAsync<JsonElement>(name, key, timeout, token),
+        };
+    }
+
+    /// <summary>Progress is for people, so the step does not wait until it is stored.</summary>
+    private static void Report(AgentContext context, int? percent, string? note) =>
+        _ = percent is < 0 or > 100
+            ? throw JsonMembers.Invalid("percent", "from 0 to 100")
+            : Detached.Invoke(() => context.ReportProgressAsync(percent, note));
+
+    private static async Task<object?> WithoutValueAsync(Task call)
+    {
+        await call;
+        return null;
+    }
+
+    private static JsonElement DefaultAnswerOf(JsonElement fallback) =>
+        fallback.Member("answer") ?? throw JsonMembers.Invalid("answer", "a value other than null");
+
+    /// <summary>To .NET, -1 ms would mean forever.</summary>
+    private static TimeSpan DurationOf(JsonElement json, string name) =>
+        json.Duration(name) is { } duration
+            ? TimeSpan.FromTicks(Math.Max(0, duration.Ticks))
+            : throw JsonMembers.Invalid(name, "a number of milliseconds");
+}

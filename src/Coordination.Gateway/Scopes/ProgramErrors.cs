@@ -1,0 +1,122 @@
+using System.Globalization;
+using System.Net;
+using System.Text.Json;
+using Coordination.Contracts;
+
+namespace Coordination.Gateway;
+
+/// <summary>An exception of the program. Its stack trace is the program's own.</summary>
+internal sealed class ProgramException(string type, string message, string? traceback) : Exception($"{type}: {message}")
+{
+    public string Type => type;
+
+    public override string? StackTrace => traceback;
+}
+
+/// <summary>Converts failures in both directions for one execution. The engine classifies a program's error by the .NET exception that stands for it.</summary>
+internal sealed class ProgramErrors
+{
+    private const int MaxMessage = 2_000;
+    private const int MaxTraceback = 32_000;
+
+    private readonly Lock gate = new();
+
+    /// <summary>The delivered failures. The engine recognizes the very exception when the program lets one propagate.</summary>
+    private readonly List<Exception> delivered = [];
+
+    public static TransientFailure NotStarted() => new("The program did not start the call in time.", ReasonCode.DeadlineExceeded);
+
+    /// <summary>Returns the failure as the program gets it.</summary>
+    public object Describe(Exception error)
+    {
+        int number;
+        lock (gate)
+        {
+            delivered.Add(error);
+            number = delivered.Count;
+        }
+
+        var (effect, run) = (error as EffectFailure, (error as RunFailure)?.Run);
+        return new
+        {
+            Ref = number,
+            Kind = KindOf(error),
+            Message = error is ArgumentException invalid ? Text.Cause(invalid) : error.Message,
+            Code = effect?.Code ?? run?.Reason ?? (error as PermanentFailure)?.ReasonCode ?? (error as TransientFailure)?.ReasonCode,
+            effect?.Retryable,
+            RetryAfterMs = (long?)effect?.RetryAfter?.TotalMilliseconds,
+            effect?.Tool,
+            effect?.Detail,
+            effect?.ProviderCode,
+            run?.RunId,
+            run?.Status,
+        };
+    }
+
+    /// <summary>Returns the delivered failure that the message's <c>ref</c> names, if any.</summary>
+    public Exception? Referenced(JsonElement json)
+    {
+        lock (gate)
+        {
+            return json.Count("ref") is { } number ? delivered.ElementAtOrDefault(number - 1) : null;
+        }
+    }
+
+    /// <summary>Returns the exception for an error with which a scope has returned. Call it in the scope's flow, which it tells of a requested delay.</summary>
+    public Exception Read(JsonElement error, bool isCall, CancellationToken stop)
+    {
+        if (Referenced(error) is { } original)
+        {
+            return original;
+        }
+
+        var (message, code) = (Text.Bounded(error.TextOrNull("message") ?? "", MaxMessage), error.TextOrNull("code"));
+        var cause = new ProgramException(
+            Text.Bounded(error.TextOrNull("type") ?? "Error", 100),
+            message,
+            error.TextOrNull("traceback") is { } traceback ? traceback[Math.Max(0, traceback.Length - MaxTraceback)..] : null
+        );
+        var delay = error.Amount("retryAfterMs") is { } ms
+            ? TimeSpan.FromMilliseconds((double)Math.Clamp(ms, 0, TimeSpan.MillisecondsPerDay))
+            : (TimeSpan?)null;
+        return error.TextOrNull("kind") switch
+        {
+            "permanent" => new PermanentFailure(message, code),
+            "transient" => new TransientFailure(message, code) { RetryAfter = delay },
+            "input" => new PermanentFailure(message, ReasonCode.ContractInvalid) { IsUnread = !isCall },
+            "status" when error.Count("status") is >= 100 and <= 999 and var status => Refused((HttpStatusCode)status, delay, cause),
+            "connect" => new HttpRequestException(HttpRequestError.ConnectionError, cause.Message, cause),
+            "broken" => new IOException(cause.Message, cause),
+            "timeout" => new TimeoutException(cause.Message, cause),
+            "cancelled" => new OperationCanceledException(stop),
+            "notStarted" => NotStarted(),
+            _ when isCall => new CallFailedException(
+                new CallVerdict(Certain: false, Retryable: false, ReasonCode.NonRetryable, $"{cause.Type} in the call."),
+                cause
+            ),
+            _ => cause,
+        };
+    }
+
+    private static HttpRequestException Refused(HttpStatusCode status, TimeSpan? delay, ProgramException cause)
+    {
+        if (delay is { TotalMilliseconds: var ms })
+        {
+            using var response = new HttpResponseMessage(status);
+            response.Headers.Add("retry-after-ms", ms.ToString(CultureInfo.InvariantCulture));
+            RetryAfterHints.Observe(response.Headers);
+        }
+
+        return new HttpRequestException(cause.Message, cause, status);
+    }
+
+    private static string KindOf(Exception error) =>
+        error switch
+        {
+            EffectFailure => "effect",
+            RunFailure => "run",
+            OperationCanceledException => "cancelled",
+            ArgumentException => "invalid",
+            _ => FailureClassifier.Classify(error, new AgentOptions()).Class == FailureClass.Transient ? "transient" : "permanent",
+        };
+}

@@ -1,0 +1,302 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Coordination.Contracts;
+
+namespace Coordination.Gateway;
+
+/// <summary>
+/// The code of one scope, which runs in the program: a step's own code, or one call of an effect. A turn takes the place of the thread that the scheduler counts:
+/// 1. the gateway holds the scope, and sends its start or one result;
+/// 2. the program runs the scope's code until none of it is ready, and sends its new requests in one batch;
+/// 3. the gateway makes each request in the flow of its <c>after</c>, and releases the scope.
+/// A suspension or a backoff is not delivered, because the program's frameworks would catch it. The scope's queue guards its state.
+/// </summary>
+internal sealed class RemoteScope
+{
+    /// <summary>For this long after a suspension, a request shows that the step was not idle.</summary>
+    private static readonly TimeSpan LateCallTime = TimeSpan.FromSeconds(5);
+
+    private readonly bool isCall;
+    private readonly CancellationToken stop;
+    private readonly SerialQueue queue;
+
+    /// <summary>Null for a probe, which is no scope of the history.</summary>
+    private readonly ScopeScheduler? scheduler;
+
+    /// <summary>Its continuations run inside the turn, so the scheduler sees the return before it delivers another result.</summary>
+    private readonly TaskCompletionSource<JsonElement> result = new();
+    private readonly Dictionary<int, ExecutionContext> flows = new() { [0] = ExecutionContext.Capture()! };
+    private readonly Dictionary<int, RemoteRequest> open = [];
+
+    /// <summary>The program has the first turn, and the others wait for it.</summary>
+    private readonly Queue<Turn> turns = new();
+    private EffectFailure? backoff;
+    private int lastRequest;
+    private bool hasEnded;
+
+    /// <summary>Why the scope's code is over; null while it runs.</summary>
+    private string? reason;
+
+    private RemoteScope(RemoteExecution execution, bool isCall, CancellationToken stop)
+    {
+        (Execution, this.isCall, this.stop) = (execution, isCall, stop);
+        scheduler = execution.Context.Session.Scheduler.Current is { Call: null } flow ? flow.Scope : null;
+        queue = new SerialQueue(Fail);
+        Id = execution.Program.Open(batch => queue.Post(() => Receive(batch)));
+    }
+
+    public long Id { get; }
+    public RemoteExecution Execution { get; }
+
+    /// <summary>Sends the message that starts a scope, and returns the value with which its code returns.</summary>
+    public static async Task<JsonElement> RunAsync(RemoteExecution execution, JsonObject opening, bool isCall, CancellationToken stop)
+    {
+        var scope = new RemoteScope(execution, isCall, stop);
+        var hold = scope.scheduler?.HoldTurn();
+        scope.queue.Post(() => scope.Begin(new Turn(opening, After: 0, hold)));
+        using var stopping = stop.UnsafeRegister(_ => scope.queue.Post(scope.Stop), null);
+        return await scope.result.Task;
+    }
+
+    /// <inheritdoc cref="RemoteRequest.Await"/>
+    public void Await<T>(RemoteRequest request, Task<T> call, Func<T, object?> value)
+    {
+        open.Add(request.Id, request);
+        _ = AwaitAsync();
+
+        async Task AwaitAsync()
+        {
+            var (answer, error) = ((JsonNode?)null, (Exception?)null);
+            try
+            {
+                answer = JsonSerializer.SerializeToNode(value(await call), JsonSerializerOptions.Web);
+            }
+            catch (Exception failure)
+            {
+                error = failure;
+            }
+
+            var suspension = Execution.Context.Suspension;
+            var signal =
+                error is SuspendSignal or InputRequiredException ? error
+                : suspension.BlocksCaller ? EffectScope.Current?.SuspendedBy ?? suspension.Signal
+                : null;
+            var hold = scheduler?.HoldTurn();
+            queue.Post(() => Deliver(request, answer, error, signal, hold));
+        }
+    }
+
+    private void Deliver(RemoteRequest request, JsonNode? value, Exception? error, Exception? signal, ScopeScheduler.HeldTurn? hold)
+    {
+        open.Remove(request.Id);
+        if (signal is not null)
+        {
+            Finish("suspended", signal);
+        }
+        else if (!isCall && stop.IsCancellationRequested)
+        {
+            Stop();
+        }
+        else if (error is not null && StepBackoff.BackoffIn(error) is { } waiting)
+        {
+            backoff = backoff?.RetryAfter <= waiting.RetryAfter ? backoff : waiting;
+        }
+        else if (reason is null)
+        {
+            var message = new JsonObject { ["type"] = "deliver", ["request"] = request.Id };
+            message[error is null ? "value" : "error"] = error is null
+                ? value
+                : JsonSerializer.SerializeToNode(Execution.Errors.Describe(error), JsonSerializerOptions.Web);
+            Begin(new Turn(message, request.IsImmediate ? request.After : request.Id, hold));
+            return;
+        }
+
+        Settle();
+        hold?.Release();
+    }
+
+    private void Begin(Turn turn)
+    {
+        turn.Message["scope"] = Id;
+        turns.Enqueue(turn);
+        if (turns.Count == 1)
+        {
+            Execution.Program.Send(turn.Message);
+        }
+    }
+
+    private void Receive(JsonElement batch)
+    {
+        if (reason is not null)
+        {
+            NoteLateCall(batch);
+            return;
+        }
+
+        var turn = batch.Flag("ends") && turns.Count > 0 ? turns.Dequeue() : null;
+        var hold = turn?.Hold ?? scheduler?.HoldTurn();
+        try
+        {
+            var earlier = lastRequest;
+            foreach (var json in batch.Items("requests").TakeWhile(_ => reason is null))
+            {
+                var request = new RemoteRequest(this, json, new CancellationTokenSource());
+                // A request of another flow may follow a real timer that has happened to fire during this turn.
+                var isPrompt = request.After == turn?.After || request.After > earlier;
+                Make(request, isPrompt ? hold : null);
+            }
+
+            if (turn is not null && turns.TryPeek(out var next))
+            {
+                Execution.Program.Send(next.Message);
+            }
+
+            Settle();
+        }
+        catch (Exception error)
+        {
+            Fail(error);
+        }
+        finally
+        {
+            hold?.Release();
+        }
+    }
+
+    private void Make(RemoteRequest request, ScopeScheduler.HeldTurn? turn)
+    {
+        if (request.Id <= lastRequest || !flows.TryGetValue(request.After, out var flow))
+        {
+            throw new ArgumentException($"Request {request.Id} must have a higher id than the last one, and follow an earlier request.");
+        }
+
+        lastRequest = request.Id;
+        if (turn is null)
+        {
+            InFlow();
+        }
+        else
+        {
+            turn.Run(InFlow);
+        }
+
+        void InFlow() =>
+            ExecutionContext.Run(
+                flow,
+                _ =>
+                {
+                    Dispatch(request);
+                    flows[request.Id] = request.Flow ?? ExecutionContext.Capture()!;
+                },
+                null
+            );
+    }
+
+    private void Dispatch(RemoteRequest request)
+    {
+        if (request.Op == "cancel")
+        {
+            open.GetValueOrDefault(request.Json.Count("target") ?? 0)?.Cancel();
+        }
+        else if (request.Op == "return")
+        {
+            var error = request.Json.Member("error") is { } json ? Execution.Errors.Read(json, isCall, stop) : null;
+            Finish("finished", error, request.Json.Value("value"));
+        }
+        else if (!Execution.Handlers.Any(handler => handler.TryMake(request)))
+        {
+            throw new ArgumentException($"The gateway does not know the request '{Text.Bounded(request.Op, 50)}'. Update the tool.");
+        }
+    }
+
+    /// <summary>A call may be acting, so only its return ends it.</summary>
+    private void Stop()
+    {
+        if (!isCall || scheduler is null || Execution.Program.IsClosed)
+        {
+            Finish("cancelled", new OperationCanceledException(stop));
+            Settle();
+        }
+        else if (reason is null)
+        {
+            Execution.Program.Send(new JsonObject { ["type"] = "abort", ["scope"] = Id });
+        }
+    }
+
+    /// <summary>Ends the scope for a refused request. A <see cref="PermanentFailure"/> would tell the engine that a call has not acted.</summary>
+    private void Fail(Exception error)
+    {
+        var detail = error is ArgumentException invalid ? Text.Cause(invalid) : error.Message;
+        Finish(
+            "cancelled",
+            error is not (ArgumentException or InvalidOperationException or PermanentFailure) ? error
+                : isCall
+                    ? new CallFailedException(new CallVerdict(Certain: false, Retryable: false, ReasonCode.ContractInvalid, detail), error)
+                : error as PermanentFailure ?? new PermanentFailure(detail, ReasonCode.ContractInvalid)
+        );
+        Settle();
+    }
+
+    private void Finish(string why, Exception? error, JsonElement value = default)
+    {
+        if (reason is not null)
+        {
+            return;
+        }
+
+        reason = why;
+        _ = error is null ? result.TrySetResult(value) : result.TrySetException(error);
+        while (turns.TryDequeue(out var turn))
+        {
+            turn.Hold?.Release();
+        }
+    }
+
+    /// <summary>Lets a backoff end the code once nothing else can go on. The program keeps the functions of its requests until all have ended.</summary>
+    private void Settle()
+    {
+        if (backoff is not null && turns.Count == 0 && open.Values.All(request => request.IsTimeLimit))
+        {
+            Finish("suspended", backoff);
+        }
+
+        if (reason is null || open.Count > 0 || hasEnded)
+        {
+            return;
+        }
+
+        hasEnded = true;
+        flows.Clear();
+        Execution.Program.Send(
+            new JsonObject
+            {
+                ["type"] = "end",
+                ["scope"] = Id,
+                ["reason"] = reason,
+            }
+        );
+        _ = Detached.Invoke(ForgetAsync);
+    }
+
+    private async Task ForgetAsync()
+    {
+        await Task.Delay(reason == "suspended" && !isCall ? LateCallTime : TimeSpan.Zero);
+        Execution.Program.Forget(Id);
+    }
+
+    private void NoteLateCall(JsonElement batch)
+    {
+        if (reason == "suspended" && !isCall && batch.Items("requests").Any(request => request.Text("op") is not ("cancel" or "return")))
+        {
+            lock (scheduler!.Step.Gate)
+            {
+                scheduler.Step.Idle.LateCall();
+            }
+        }
+    }
+
+    /// <param name="Message">Opens the turn.</param>
+    /// <param name="After">The flow that it continues.</param>
+    /// <param name="Hold">Keeps the scheduler from delivering another result.</param>
+    private sealed record Turn(JsonObject Message, int After, ScopeScheduler.HeldTurn? Hold);
+}
