@@ -30,7 +30,7 @@ Steps, in order:
   data       Record the release's stored data on PostgreSQL and SQLite.
   workers    Add the release to the tests that run two versions side by side.
   program    Compile Programs/X.Y against the release.
-  version    Set PreviousRelease and raise BaseVersion, in the lock files too.
+  version    Set PreviousRelease and raise BaseVersion, in the lock files and the Python SDK too.
   changelog  Date the heading "## X.Y.N (unreleased)", and add the next one.
   tag        Tag the commit locally as vX.Y.N. No build or test depends on tags.
 The steps api and names read the working tree. If a step fails, fix the cause, then run it
@@ -190,6 +190,7 @@ step_program() {
 step_version() {
   local lock
   rewrite Directory.Build.props sed "s|\(<BaseVersion>\)[^<]*|\1$next|; s|\(<PreviousRelease>\)[^<]*|\1$commit|"
+  rewrite sdks/python/src/coordination/_version.py sed "s|\"$base\.0\"|\"$next.0\"|"
   git ls-files '*packages.lock.json' | while read -r lock; do
     # NuGet ends these files without a line break.
     printf '%s' "$(sed "s|\(\"[Cc]oordination[A-Za-z.]*\": \"\[\)$base\.0,|\1$next.0,|" "$lock")" >"$lock.new"

@@ -19,6 +19,8 @@ The following options make a Release build with the analyzers and the monitor's 
 Node.js, ShellCheck and, except for --check and --unit, Chromium, its fonts, PgBouncer, promtool and Python's pika with apt-get
 if these are missing. The tests against a real model server, which --all and the suite "models" include, use the llama-server in
 COORDINATION_LLAMA_SERVER or on the PATH. Without one, micromamba installs it from conda-forge into artifacts/llama (1 GB).
+These options also check and test the Python SDK. Unless COORDINATION_PYTHON and COORDINATION_PYTHON_LANGGRAPH name interpreters,
+micromamba installs the two environments of sdks/python into artifacts/python and artifacts/python-langgraph (600 MB).
 
   --check         what to run before a commit, in about five minutes: formatting, an incremental build of every project, the
                   tests of the code's structure and of the manual's pages, and every other quick test that needs no server
@@ -61,7 +63,7 @@ COORDINATION_LLAMA_SERVER or on the PATH. Without one, micromamba installs it fr
                   "newest" installs its servers into artifacts/newest-servers with micromamba, from conda-forge. If
                   COORDINATION_TEST_RABBITMQ and COORDINATION_TEST_POSTGRES name running servers, it uses those instead,
                   omits the tests that start a server, and records nothing. See CONTRIBUTING.md.
-  --full          --all and every extended suite: about five hours. It needs micromamba too
+  --full          --all and every extended suite: about five hours
   --unsteady NAME…   checks these tests for flakiness by running them twenty times.
                   One failure fails the run, and so does an unknown name
   --requirements  prints id, number of tests and result of each requirement, from the last run of --all
@@ -135,6 +137,7 @@ fi
 
 results=$PWD/artifacts/test-results
 run=$PWD/artifacts/bin/Coordination.TestRun/release/Coordination.TestRun
+python=${COORDINATION_PYTHON:-$PWD/artifacts/python/bin/python}
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 # MSBuild's own processes end with this script.
 export MSBUILDDISABLENODEREUSE=1
@@ -220,6 +223,16 @@ install_model_server() {
     step llama micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge 'llama.cpp=9222=cpu*'
 }
 
+# install_python <variable that names a Python instead> <suffix of the environment>
+install_python() {
+    local prefix=$PWD/artifacts/python$2 wanted=sdks/python/environment$2.yml
+    if [ -n "${!1:-}" ] || cmp -s "$wanted" "$prefix/environment.yml"; then return 0; fi
+    command -v micromamba >/dev/null ||
+        die "name a Python with the packages of $wanted in $1, or install micromamba, https://mamba.readthedocs.io"
+    step "python$2" micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge --file "$wanted"
+    cp "$wanted" "$prefix/environment.yml"
+}
+
 # Prints the kind of servers for the extended suites.
 servers_of_suites() {
     local rabbitmq=${COORDINATION_TEST_RABBITMQ:+set} postgres=${COORDINATION_TEST_POSTGRES:+set}
@@ -268,7 +281,16 @@ check_format() {
     step tools dotnet tool restore
     step format dotnet csharpier check .
     step scripts shellcheck release.sh bench/run.sh bench/embedded.sh tests/apt-install.sh tests/Coordination.Stored.Maker/make.sh
+    check_python
 }
+check_python() (
+    install_python COORDINATION_PYTHON ''
+    install_python COORDINATION_PYTHON_LANGGRAPH -langgraph
+    cd sdks/python
+    step python-format "$python" -m ruff format --check
+    step python-lint "$python" -m ruff check
+    step python-types "$python" -m mypy
+)
 compile() {
     step restore dotnet restore Coordination.sln --locked-mode -p:AheadOfTime=true
     step build dotnet build Coordination.sln -c Release --no-restore -p:AheadOfTime=true
@@ -291,6 +313,12 @@ share_compiled() {
 lint_page() { step page-lint npm --prefix src/Coordination.Monitor/web run lint; }
 test_page() { step page npm --prefix src/Coordination.Monitor/web test; }
 
+test_python() (
+    cd sdks/python
+    export COORDINATION_BIN=$OLDPWD/artifacts/bin/Coordination.Host/release/coordination
+    step python-tests "$python" -m pytest
+)
+
 # A pipeline keeps both commands in the foreground, so that Ctrl-C ends both.
 side_by_side() { { "$1" >&3 | "$2"; } 3>&1; }
 
@@ -307,6 +335,7 @@ build() {
     side_by_side check_format compile
     # The Release build has installed what the page needs, and checked its types.
     side_by_side lint_page test_page
+    case $shard in '' | 1/*) test_python ;; esac
 }
 
 # Sets first, and second where two kinds of servers are wanted and had.

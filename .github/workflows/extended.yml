@@ -53,8 +53,7 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 22
-      - if: matrix.suite == 'newest' || matrix.suite == 'models'
-        name: Install micromamba
+      - name: Install micromamba
         run: |
           "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/micromamba" --override-channels --channel conda-forge micromamba
           echo "$RUNNER_TEMP/micromamba/bin" >>"$GITHUB_PATH"

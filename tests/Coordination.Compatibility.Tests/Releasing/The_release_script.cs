@@ -17,6 +17,7 @@ public sealed class The_release_script : IDisposable
         write Directory.Build.props '<BaseVersion>0.9</BaseVersion>' "<PreviousRelease>$(git rev-parse HEAD)</PreviousRelease>"
         write CHANGELOG.md '## 0.9.N (unreleased)'
         write src/Shop/packages.lock.json '"Coordination.Client": "[0.9.0, )"' '"Other": "[0.9.0, )"'
+        write sdks/python/src/coordination/_version.py '__version__ = "0.9.0"'
         write $api.Shipped.txt '#nullable enable' Shop.Cart
         write $api.Shipped.Kept.txt '#nullable enable' 'Shop.Old<T>'
         write $api.Unshipped.txt '#nullable enable' Shop.Older 'static Shop.Old<T>.Add() -> void'
@@ -50,6 +51,7 @@ public sealed class The_release_script : IDisposable
         output.ShouldContain($"make.sh {commit[..8]}");
         output.ShouldContain($"compile.sh {commit} 0.9 Shop");
         (await OutputAsync("cat $releases")).ShouldContain($"[\"0.9.2\"] = \"{commit}\",\n        }};");
+        (await OutputAsync("cat sdks/python/src/coordination/_version.py")).ShouldBe("__version__ = \"0.10.0\"");
         (
             await OutputAsync("git tag --points-at HEAD; cat $api.{Shipped,Shipped.Kept,Unshipped}.txt *.props *.md src/Shop/*.json")
         ).ShouldBe(

@@ -248,13 +248,10 @@ class Context:
         name: str,
         payload: object = None,
         *,
-        key: str | None = None,
         message_id: str | None = None,
     ) -> None:
         """Send a message to a run, once."""
-        await current_scope().request(
-            "send", runId=str(run_id), name=name, payload=dump(payload), key=key, messageId=message_id
-        )
+        await current_scope().request("send", runId=str(run_id), name=name, payload=dump(payload), messageId=message_id)
 
     async def receive(
         self, name: str, payload: type[T], *, timeout: Duration | None = None, key: str | None = None
