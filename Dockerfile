@@ -1,4 +1,4 @@
-# Three images: `host` is the program `coordination`; `triage` and `claims` are the programs of two samples.
+# Four images: `host` is the program `coordination`; `triage`, `claims` and `claims-documents` are the programs of two samples.
 #   docker build --target host -t coordination .      (BuildKit, which is the default)
 FROM node:22-slim AS web
 WORKDIR /web
@@ -79,6 +79,16 @@ EXPOSE 8080
 ENV Coordination__Urls=http://0.0.0.0:8080
 ENTRYPOINT ["dotnet", "/app/coordination.dll"]
 CMD ["host"]
+
+# A Python agent beside its gateway.
+FROM host AS claims-documents
+USER root
+RUN apt-get update && apt-get install --yes --no-install-recommends python3-venv && rm -rf /var/lib/apt/lists/*
+COPY sdks/python/ /sdk/
+RUN python3 -m venv /venv && /venv/bin/pip install --no-cache-dir /sdk
+COPY samples/Claims/documents/ /documents/
+USER $APP_UID
+CMD ["gateway", "--", "/venv/bin/python", "/documents/reader.py"]
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS triage
 WORKDIR /app

@@ -40,6 +40,7 @@ services:
     # A claim is rejected until its agent has announced itself.
     depends_on:
       assessment: { condition: service_healthy }
+      documents: { condition: service_healthy }
       payments: { condition: service_healthy }
     healthcheck:
       <<: *healthcheck
@@ -50,6 +51,20 @@ services:
     command: ["Assessment"]
     environment: { TEAM: assessment }
     volumes: ["assessment-secrets:/run/coordination:ro"]
+
+  # The Python team. The gateway has the team's login, and starts the program without it.
+  documents:
+    <<: *service
+    image: coordination-claims-documents
+    build: { context: ../.., target: claims-documents }
+    entrypoint:
+      - sh
+      - -c
+      - |
+        export Coordination__Broker="amqp://team-documents:$$(cat /run/coordination/broker)@rabbitmq/coordination"
+        export Coordination__Database="Host=postgres;Database=coordination;Username=team-documents;Password=$$(cat /run/coordination/database)"
+        exec dotnet /app/coordination.dll gateway -- /venv/bin/python /documents/reader.py
+    volumes: ["documents-secrets:/run/coordination:ro"]
 
   payments:
     <<: *service
@@ -88,7 +103,8 @@ services:
         management="http://admin:$$(cat /run/coordination/broker-admin)@rabbitmq:15672"
         add() { dotnet /app/coordination.dll teams add "$$@" --passwords "/run/coordination/$$1" --management "$$management"; }
         add portal
-        add assessment --agents claim,reader,chat --voters coverage,fraud,pricing --publishes Claims.Contracts:ClaimFinished
+        add assessment --agents claim,chat --voters coverage,fraud,pricing --publishes Claims.Contracts:ClaimFinished
+        add documents --agents reader
         add payments --agents payer,ledger
         add letters --subscribes Claims.Contracts:ClaimFinished
 
@@ -120,7 +136,7 @@ services:
     image: postgres:17
     entrypoint: ["bash", "/deploy/secrets.sh"]
     network_mode: none
-    environment: { COORDINATION_TEAMS: portal assessment payments letters, COORDINATION_ONLY_TEAMS: "true" }
+    environment: { COORDINATION_TEAMS: portal assessment documents payments letters, COORDINATION_ONLY_TEAMS: "true" }
     volumes:
       - ../../deploy:/deploy:ro
       - all-secrets:/secrets/all
@@ -131,6 +147,7 @@ services:
       - teams-secrets:/secrets/teams
       - portal-secrets:/secrets/portal
       - assessment-secrets:/secrets/assessment
+      - documents-secrets:/secrets/documents
       - payments-secrets:/secrets/payments
       - letters-secrets:/secrets/letters
 
@@ -146,5 +163,6 @@ volumes:
   teams-secrets:
   portal-secrets:
   assessment-secrets:
+  documents-secrets:
   payments-secrets:
   letters-secrets:

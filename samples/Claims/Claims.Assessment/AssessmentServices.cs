@@ -15,7 +15,6 @@ public static class AssessmentServices
         services.AddModelPrice(ScriptedModel.Name, ModelPrice.FromUsd(2, 8));
         return services
             .AddAgent<ClaimAgent>(Agents.Claim)
-            .AddAgent<Reader>(Agents.Reader)
             .AddAgent<ChatAgent>(Agents.Chat, agent => agent.KeepModelAnswers = true)
             .AddVoter<Reviewer>("coverage")
             .AddVoter<Reviewer>("fraud")

@@ -19,9 +19,6 @@ public sealed record ChatPrompt(string Text);
 /// <summary>What the agents ask the model. Text from customers stays in the user's message, apart from the instructions.</summary>
 public static class Prompts
 {
-    public static ChatMessage[] Read(Document document) =>
-        Chat("Extract the amount from this document of an insurance claim, and say whether the document is doubtful.", document.Text);
-
     public static ChatMessage[] Assess(IEnumerable<Facts> facts) =>
         Chat(
             "Decide how much to pay for an insurance claim. Each line describes one of its documents.",

@@ -3,12 +3,11 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
-using Claims.Contracts;
 using Microsoft.Extensions.AI;
 
 namespace Claims.Assessment;
 
-/// <summary>Stands in for an LLM. It adds up the dollar amounts in its prompt, and doubts whatever is handwritten.</summary>
+/// <summary>Stands in for an LLM. It adds up the dollar amounts in its prompt, and denies whatever is called doubtful.</summary>
 public sealed partial class ScriptedModel : IChatClient
 {
     public const string Name = "scripted";
@@ -26,12 +25,10 @@ public sealed partial class ScriptedModel : IChatClient
     {
         var prompt = messages.First(message => message.Role == ChatRole.User).Text;
         var cents = CentsIn(prompt);
-        var doubtful =
-            prompt.Contains("handwritten", StringComparison.OrdinalIgnoreCase) || prompt.Contains("doubtful", StringComparison.Ordinal);
+        var doubtful = prompt.Contains("doubtful", StringComparison.Ordinal);
         var reason = doubtful ? "A document is doubtful." : "The documents support the amount.";
         object answer = (options?.ResponseFormat as ChatResponseFormatJson)?.SchemaName switch
         {
-            nameof(Facts) => new Facts(cents, doubtful),
             nameof(Review) => new Review(cents, reason),
             _ => new Opinion(doubtful ? Verdict.Deny : Verdict.Pay, reason),
         };

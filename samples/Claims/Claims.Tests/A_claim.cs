@@ -11,7 +11,7 @@ using Xunit;
 
 namespace Claims.Tests;
 
-/// <summary>The agents of all teams on the real engine, without Docker.</summary>
+/// <summary>The agents of the .NET teams on the real engine, without Docker.</summary>
 public sealed class A_claim : IDisposable
 {
     private readonly FakeMail mail = new();
@@ -68,7 +68,7 @@ public sealed class A_claim : IDisposable
     private void AddClaims(CoordinationBuilder coordination)
     {
         coordination.Services.AddSingleton<IMail>(mail).AddSingleton<IBank>(bank).AddStrictChecks();
-        coordination.Services.AddAssessment().AddPayments(db => db.UseSqlite(ledger));
+        coordination.Services.AddAssessment().AddAgent<FakeReader>(Agents.Reader).AddPayments(db => db.UseSqlite(ledger));
         coordination.AddConsensus(consensus =>
         {
             string[] voters = ["coverage", "fraud", "pricing"];

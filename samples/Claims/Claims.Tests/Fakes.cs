@@ -1,9 +1,17 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using Claims.Assessment;
 using Claims.Contracts;
 using Claims.Payments;
 
 namespace Claims.Tests;
+
+/// <summary>Stands in for the documents team, whose agent is in Python.</summary>
+internal sealed class FakeReader : IAgent<Document, Facts>
+{
+    public Task<Facts> ExecuteAsync(Document document, AgentContext context, CancellationToken cancellationToken) =>
+        Task.FromResult(new Facts((long)(decimal.Parse(document.Text.Split('$')[1], CultureInfo.InvariantCulture) * 100), Doubtful: false));
+}
 
 internal sealed class FakeMail : IMail
 {

@@ -59,10 +59,10 @@ internal static class NextClaimsRelease
         }
     }
 
-    private sealed class NextReader(IChatClient model) : IAgent<Document, Facts>
+    private sealed class NextReader : IAgent<Document, Facts>
     {
         public Task<Facts> ExecuteAsync(Document document, AgentContext context, CancellationToken token) =>
-            context.Ask<Facts>(model, Prompts.Read(new(document.Text)));
+            Task.FromResult(FirstReader.Read(document.Text));
     }
 
     private sealed class PayerV2([FromKeyedServices("v2")] IBank bank) : ICompensatingAgent<PayoutV2, Receipt>

@@ -66,7 +66,7 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
     public async Task Each_waiting_claim_is_paid_once_or_reversed_by_the_version_that_paid()
     {
         var payments = await street.StartAsync("payments", AddPayments);
-        var assessment = await street.StartAsync("assessment", services => services.AddAssessment());
+        var assessment = await street.StartAsync("assessment", AddAssessment);
         await UntilAsync(async () => (await portal.GetAgentTypesAsync(Cancel)).Count >= 8, "the agents and voters");
         foreach (var (id, text) in new[] { ("waiting", Bookable), ("waiting-large", OverTheLimit), ("settling-large", OverTheLimit) })
             claims[id] = await portal.SubmitClaimAsync(new Claim(id, "ada", [new(text)]), Cancel);
@@ -130,7 +130,7 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
     public async Task A_refund_that_waits_for_approval_while_the_prompt_is_edited_is_paid_once_without_a_second_question()
     {
         await street.StartAsync("payments", AddPayments);
-        var assessment = await street.StartAsync("assessment", services => services.AddAssessment());
+        var assessment = await street.StartAsync("assessment", AddAssessment);
         await UntilAsync(async () => (await portal.GetAgentTypesAsync(Cancel)).Count >= 8, "the agents and voters");
         var withdrawn = await portal.SendChatAsync("ada", "1", new("Please refund $900."), token: Cancel);
         await QuestionsAsync(1);
@@ -152,7 +152,7 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
         var silence = await Should.ThrowAsync<TimeoutException>(adjusters.WaitForQuestionAsync(turn, TimeSpan.FromMilliseconds(1), Cancel));
         silence.Message.ShouldContain("only of the runs that it has submitted");
 
-        static void AddEditedChat(IServiceCollection services) => services.AddSingleton(new ChatPrompt("Be brief.")).AddAssessment();
+        static void AddEditedChat(IServiceCollection services) => AddAssessment(services.AddSingleton(new ChatPrompt("Be brief.")));
     }
 
     private async Task<DeploymentReport> CheckDeploymentAsync(Action<IServiceCollection> build)
@@ -183,6 +183,9 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
         var foreign = await adjusters.Conversation(Claims.Contracts.Agents.Chat, "ada").ReadAsync(events[0].Cursor, _ => true);
         foreign.Lines().ShouldBe(["Gap deleted"]);
     }
+
+    private static void AddAssessment(IServiceCollection services) =>
+        services.AddAssessment().AddAgent<FirstReader>(Claims.Contracts.Agents.Reader);
 
     private void AddPayments(IServiceCollection services) =>
         services.AddSingleton<IBank>(new Bank("v1", orders)).AddPayments(db => db.UseNpgsql(ledger));
