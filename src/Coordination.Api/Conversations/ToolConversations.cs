@@ -31,7 +31,7 @@ internal sealed class ToolConversations(
     public async Task<CallerConversation> OpenAsync(Caller caller, ServedTool tool, string? key, CancellationToken cancellationToken)
     {
         await toolRuns.RequireAsync(caller, tool.Role, Entry(caller, tool, "request", null), cancellationToken);
-        if (!tool.IsConversation)
+        if (tool is { IsConversation: false, IsOpen: false })
             throw new ToolRefusal(RefusalCode.NotFound, "This agent holds no conversations. Start a run instead.");
         var valid = Checked(key, "A conversation's key", MaxKeyLength);
         var stored = await PrefixAsync(caller, tool, cancellationToken) + valid;

@@ -45,6 +45,9 @@ public sealed class CoordinationApiOptions
     /// <summary>Serves only this machine and gives its users every role, whatever the environment and the application's authentication.</summary>
     internal bool IsLocal { get; set; }
 
+    /// <summary>Makes each of the <see cref="Entries"/> <see cref="ServedTool.IsOpen"/>, for development.</summary>
+    internal bool HasOpenEntries { get; set; }
+
     /// <summary>Serves an agent by its contract.</summary>
     public CoordinationApiOptions Serve(AgentContract agent, Action<ServedAgentOptions>? configure = null)
     {
@@ -60,11 +63,8 @@ public sealed class CoordinationApiOptions
     {
         var (listed, fileFaults) = string.IsNullOrWhiteSpace(ToolsFile) ? ([], []) : ToolsFileReader.Read(ToolsFile);
         var problems = new List<Problem>();
-        List<ServedTool> tools =
-        [
-            .. listed,
-            .. Entries.Count == 0 ? [] : ToolsFileReader.Read(ToolJson.Of(new { tools = Entries }), problems),
-        ];
+        var coded = Entries.Count == 0 ? [] : ToolsFileReader.Read(ToolJson.Of(new { tools = Entries }), problems);
+        List<ServedTool> tools = [.. listed, .. coded.Select(tool => tool with { IsOpen = HasOpenEntries })];
         List<string> faults =
         [
             .. fileFaults.Select(fault => $"{nameof(ToolsFile)}: {fault}"),

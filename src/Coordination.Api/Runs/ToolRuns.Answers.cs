@@ -117,7 +117,7 @@ internal sealed partial class ToolRuns
     {
         const string Kind = "run.message";
         var (run, what) = (await OwnAsync(caller, id, cancellationToken), $"message {Text.Bounded(name, 64)}");
-        if (EntryOf(caller, run)?.Messages.Contains(name, StringComparer.Ordinal) is not true)
+        if (EntryOf(caller, run) is not { } entry || !(entry.IsOpen || entry.Messages.Contains(name, StringComparer.Ordinal)))
             throw await ForbiddenAsync(caller, run, Kind, what, cancellationToken);
         try
         {

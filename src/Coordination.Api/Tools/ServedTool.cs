@@ -26,6 +26,9 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
     /// <summary>Whether callers send turns to conversations instead of starting runs.</summary>
     public bool IsConversation { get; init; }
 
+    /// <summary>Whether callers may send turns beside runs, and messages of every name.</summary>
+    public bool IsOpen { get; init; }
+
     /// <summary>Whether a conversation's key means the same conversation for all callers of a tenant.</summary>
     public bool SharedKeys { get; init; }
 

@@ -37,10 +37,15 @@ internal sealed class Invocation
                 .. more,
             ]
         );
+        if (needs == Needs.Database && string.IsNullOrWhiteSpace(configuration[SettingNames.Database]) && FileOfDev() is { } file)
+            configuration[SettingNames.Database] = file;
         if (needs.HasFlag(Needs.Database) && DatabaseFile.PathOf(configuration[SettingNames.Database]) is not null)
             EmbeddedCommands.ThrowIfRefused(Arguments);
         return SettingsReader.Read(configuration, needs);
     }
+
+    private string? FileOfDev() =>
+        Terminal.Folder is { } folder && Path.Combine(folder, DatabaseFile.OfDev) is var file && File.Exists(file) ? file : null;
 
     /// <summary>Makes a command run its body with one <see cref="Invocation"/> and turns what it throws into message and exit code.</summary>
     public static void Attach(Command command, Terminal terminal, Func<Invocation, CancellationToken, Task<int>> body) =>

@@ -29,6 +29,7 @@ internal static class CoordinationCommand
         foreach (var option in GlobalOptions.All)
             root.Add(option);
         root.Add(HostCommand.Build(terminal));
+        root.Add(DevCommand.Build(terminal));
         root.Add(MonitorCommand.Build(terminal));
         root.Add(GatewayCommand.Build(terminal));
         root.Add(MigrateCommand.Build(terminal));

@@ -3,6 +3,9 @@ namespace Coordination.Host.Settings;
 /// <summary>Recognizes a SQLite file in the database setting.</summary>
 internal static class DatabaseFile
 {
+    /// <summary>The file of <c>dev</c>, below the current folder.</summary>
+    public const string OfDev = ".coordination/dev.db";
+
     private static readonly string[] Prefixes = ["Data Source=", "sqlite://"];
 
     /// <summary>Returns the file's full path, or null if the setting names no file. Messages show the path, so text that may hold a password is no path.</summary>
