@@ -29,6 +29,8 @@ internal static class GatewayServices
                     }
                 );
             }
+
+            services.AddModels();
         }
         catch (ArgumentException invalid)
         {
@@ -36,7 +38,21 @@ internal static class GatewayServices
             throw new GatewayException($"The program was refused. {Text.Cause(invalid)}", invalid);
         }
 
+        services.AddSingleton<IRequestHandler, ConversationRequests>();
         return services.AddHostedService(provider => new ProgramLifetime(program, provider.GetService<IHostApplicationLifetime>()));
+    }
+
+    /// <summary>A test adds its own <see cref="ModelBackends"/> first. The program may have declared a backend, with its limits.</summary>
+    private static void AddModels(this IServiceCollection services)
+    {
+        var instances = services.Where(service => !service.IsKeyedService).Select(service => service.ImplementationInstance).ToList();
+        var backends = instances.OfType<ModelBackends>().LastOrDefault() ?? ModelBackends.FromEnvironment();
+        foreach (var name in backends.Names.Except(instances.OfType<BackendInCode>().Select(declared => declared.Name)))
+        {
+            services.AddBackend(name);
+        }
+
+        services.AddSingleton(_ => backends).AddSingleton<IRequestHandler, ModelRequests>().AddSingleton<IRequestHandler, ToolRequests>();
     }
 
     private sealed class ProgramLifetime(ProgramConnection program, IHostApplicationLifetime? application) : IHostedService

@@ -26,7 +26,7 @@ internal static class ProviderUsage
         // Anthropic's stream has the details in its first event, and OpenAI's streams have them in their last.
         var carriers = raws.Select(raw => At(raw, "Response") ?? At(raw, "Value", "Message") ?? raw).ToList();
         var native = carriers.Select(one => At(one, "Usage")).LastOrDefault(usage => usage is not null);
-        var json = ProviderItems.Write(native)?["json"];
+        var json = native as JsonNode ?? ProviderItems.Write(native)?["json"];
         var usage = response.Usage ??= FromResponsesFormat(json);
         if (usage is null or { InputTokenCount: null or <= 0, OutputTokenCount: null or <= 0, TotalTokenCount: null or <= 0 })
         {

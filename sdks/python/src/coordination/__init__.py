@@ -9,6 +9,7 @@ from .agents import Agent, AgentOptions, agent
 from .backends import Backend
 from .context import BudgetLeft, Context, Message
 from .contracts import Contract, Model, contract
+from .conversation import Conversation
 from .effects import EffectClass, EffectOptions, Happened, PastEffect, Probe
 from .errors import (
     ChildRunFailure,
@@ -29,6 +30,7 @@ __all__ = [
     "ChildRunFailure",
     "Context",
     "Contract",
+    "Conversation",
     "CoordinationError",
     "EffectClass",
     "EffectFailure",

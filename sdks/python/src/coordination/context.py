@@ -1,18 +1,19 @@
 """What an agent can ask of the engine."""
 
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Coroutine, Iterator
 from contextlib import AbstractAsyncContextManager, contextmanager
 from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack, overload
 from uuid import UUID
 
-from . import _effects, _timeout
-from ._json import Duration, JsonObject, dump, load, milliseconds, return_type, schema_of
+from . import _effects, _models, _timeout, _tools
+from ._json import Duration, JsonObject, dump, load, members, milliseconds, return_type, schema_of
 from ._scope import AFTER, current_scope
 from .contracts import Contract
+from .conversation import Conversation
 from .effects import EffectClass, EffectOptions, Happened, Probe
-from .errors import Failure
+from .errors import Failure, PermanentFailure
 
 if TYPE_CHECKING:
     from .agents import Agent
@@ -57,6 +58,65 @@ class Context:
         self.deadline = datetime.fromisoformat(start["deadline"]) if start.get("deadline") else None
         self.fencing_token: int | None = start.get("fencingToken")
         self.traceparent: str | None = start.get("traceparent")
+        self._conversation = Conversation(start["conversation"]) if start.get("conversation") else None
+
+    @property
+    def is_in_conversation(self) -> bool:
+        """Whether the step is a turn of a conversation."""
+        return self._conversation is not None
+
+    @property
+    def conversation(self) -> Conversation:
+        """The history and the state of the conversation whose turn this step is."""
+        if self._conversation is None:
+            raise PermanentFailure(
+                f"Agent type '{self.agent_type}' uses ctx.conversation, but this step is no turn of a conversation. "
+                "Send its input as a turn, or check ctx.is_in_conversation."
+            )
+        return self._conversation
+
+    def model(self, backend: str, *, client: _models.ModelClient | None = None) -> dict[str, Any]:
+        """Return the options for a model's asynchronous client: `AsyncOpenAI(**ctx.model("openai"))`.
+
+        The gateway journals, retries, limits and charges the client's calls. One that fails raises `EffectFailure`.
+
+        Args:
+            backend: The NAME in the gateway's variables `COORDINATION_MODEL_NAME_URL` and `_KEY`, in lower case.
+            client: The package that gets the options. The default is `anthropic` for that backend, or else `openai`.
+        """
+        return _models.client_options(backend, client or ("anthropic" if backend == "anthropic" else "openai"))
+
+    def tool(
+        self,
+        function: Callable[..., Awaitable[object]],
+        effect_class: EffectClass = "irreversible",
+        *,
+        name: str | None = None,
+        approval: _tools.Approval = False,
+        assignee: str | None = None,
+        default: tuple[Duration, bool] | None = None,
+        **options: Unpack[EffectOptions],
+    ) -> Callable[..., Coroutine[Any, Any, Any]]:
+        """Wrap a function for a framework, so that a model's calls of it are effects.
+
+        The wrapper returns the result as plain JSON, or a text for the model: about a rejection, a repeated call, or
+        a failure that the model can remedy. Other failures are raised.
+
+        Args:
+            function: An `async def` whose arguments are JSON or Pydantic values. The model does not see a parameter
+                named `idempotency_key`, which gets the effect's key.
+            effect_class: Use `pure` for a lookup. Without the option `scope`, a step has one effect of any other tool.
+            name: The name that the model sees. The default is the function's.
+            approval: Whether a person must approve a call first, or a predicate with some of the function's parameters.
+            assignee: Who should answer that question.
+            default: The time after which it gets an answer by itself, and that answer.
+            options: See `EffectOptions`.
+        """
+        terms = members(
+            assignee=assignee, default=default and {"afterMs": milliseconds(default[0]), "answer": default[1]}
+        )
+        declared = _effects.tool_members(name or function.__name__, effect_class, options)
+        return _tools.wrap(function, declared, approval, terms)
 
     @overload
     async def effect(

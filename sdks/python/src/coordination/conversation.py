@@ -1,0 +1,71 @@
+"""The conversation whose turn a step is."""
+
+from collections.abc import Callable, Iterable
+from copy import deepcopy
+from typing import Any, TypeVar
+
+from ._json import Json, JsonObject, adapter, dump, load
+from ._scope import current_scope
+
+T = TypeVar("T")
+
+
+class Conversation:
+    """What the earlier turns have left. This turn's changes are stored only if it completes."""
+
+    def __init__(self, start: JsonObject) -> None:
+        self.key: str = start["key"]
+        self.turn: int = start["turn"]
+        self._items: list[Json] = list(start["history"])
+        self._interrupted: dict[int, Json] = {one["index"]: one["input"] for one in start["interrupted"]}
+
+    @property
+    def history(self) -> list[Any]:
+        """A copy of the items, in the JSON of your client or framework.
+
+        A turn that has failed after an act, or was interrupted, appears as items with `role` and `content`.
+        """
+        return deepcopy(self._items)
+
+    def append(self, *items: object) -> None:
+        """Add items to the history. Call it in the agent's own code, not in a tool or an effect."""
+        self._change(len(self._items), [_json_of(item) for item in items])
+
+    def replace(self, items: Iterable[object]) -> None:
+        """Replace the history, for example with the list that a framework returns, or with a summary."""
+        new = [_json_of(item) for item in items]
+        pairs = enumerate(zip(self._items, new, strict=False))
+        common = next((index for index, (old, item) in pairs if old != item), min(len(self._items), len(new)))
+        self._change(common, new[common:])
+
+    def include_interrupted(self, text_of: Callable[[Any], str]) -> None:
+        """Replace the placeholders of interrupted turns. Call it before you use the history.
+
+        Args:
+            text_of: Gets a turn's input as JSON, and returns the user's message as a model may see it.
+        """
+        if self._interrupted:
+            texts = {index: text_of(turn_input) for index, turn_input in self._interrupted.items()}
+            current_scope().notify("interrupted", texts=list(texts.values()))
+            for index, text in texts.items():
+                self._items[index] = self._items[index] | {"content": text}
+            self._interrupted = {}
+
+    async def state(self, kind: type[T]) -> T | None:
+        """Return the conversation's state: one value of up to 32 KB as JSON. Tools may read and set it too."""
+        value = await current_scope().immediate("state")
+        return None if value is None else load(value, kind)
+
+    def set_state(self, value: object) -> None:
+        """Change the state. None clears it."""
+        current_scope().notify("setState", value=dump(value))
+
+    def _change(self, keep: int, items: list[Json]) -> None:
+        current_scope().notify("history", keep=keep if keep < len(self._items) else None, items=items)
+        self._items[keep:] = items
+        self._interrupted = {index: value for index, value in self._interrupted.items() if index < keep}
+
+
+def _json_of(item: object) -> Json:
+    """Providers refuse the null members that their clients' Pydantic models would add."""
+    return adapter(Any).dump_python(item, mode="json", by_alias=True, exclude_none=True)

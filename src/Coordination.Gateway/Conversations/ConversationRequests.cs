@@ -1,0 +1,80 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Gateway;
+
+/// <summary>Gives a turn its conversation, and makes the requests that change it.</summary>
+internal sealed class ConversationRequests : IRequestHandler
+{
+    public void Describe(RemoteExecution execution, JsonObject start)
+    {
+        if (!execution.Context.IsInConversation)
+        {
+            return;
+        }
+
+        var conversation = execution.Context.Conversation;
+        var seen = Seen(conversation.History);
+        start["conversation"] = JsonSerializer.SerializeToNode(
+            new
+            {
+                key = conversation.Key,
+                turn = conversation.Turn,
+                history = seen.Select(one => one.Item),
+                interrupted = from one in seen.Index()
+                let message = conversation.History[one.Item.Position]
+                where InterruptedMessages.IsWithheld(message)
+                select new
+                {
+                    index = one.Index,
+                    input = JsonElement.Parse($"{message.AdditionalProperties![ConversationRules.InterruptedInput]}"),
+                },
+            }
+        );
+    }
+
+    public bool TryMake(RemoteRequest request)
+    {
+        var (context, json) = (request.Context, request.Json);
+        switch (request.Op)
+        {
+            case "history":
+                Change(context.Conversation.History, json.Count("keep"), json.Items("items"));
+                return true;
+            case "interrupted":
+                var texts = new Queue<string>(json.Texts("texts"));
+                context.Conversation.IncludeInterrupted<JsonElement>(_ => texts.Dequeue());
+                return true;
+            case "state":
+                request.Answer(context.Conversation.State<JsonElement?>().Value);
+                return true;
+            case "setState":
+                context.Conversation.State<JsonElement?>().Set(json.Member("value"));
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    /// <summary>Keeps so many of the items that the program sees, or all of them, and appends the new ones.</summary>
+    private static void Change(IList<ChatMessage> history, int? keep, IReadOnlyList<JsonElement> items)
+    {
+        if (keep is { } count && Seen(history) is var seen && count < seen.Count)
+        {
+            var length = count <= 0 ? 0 : seen[count].Position;
+            while (history.Count > length)
+            {
+                history.RemoveAt(history.Count - 1);
+            }
+        }
+
+        foreach (var item in items)
+        {
+            history.Add(HistoryItems.MessageOf(item));
+        }
+    }
+
+    private static List<(int Position, JsonElement? Item)> Seen(IList<ChatMessage> history) =>
+        [.. history.Select((message, position) => (position, Item: HistoryItems.ItemOf(message))).Where(one => one.Item is not null)];
+}

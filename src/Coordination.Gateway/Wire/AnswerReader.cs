@@ -1,0 +1,177 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.AI;
+using static Coordination.Workers.SdkObjects;
+
+namespace Coordination.Gateway;
+
+/// <summary>What <c>ProviderUsage</c> reads from an answer, by the names that the providers' SDKs use.</summary>
+internal sealed record WireUsage(JsonNode Usage, string? ServiceTier);
+
+/// <summary>Reads a provider's whole answer, or the events of its stream one by one.</summary>
+internal sealed class AnswerReader(WireFormat format)
+{
+    private readonly JsonObject usage = [];
+    private readonly List<AIContent> rest = [];
+    private readonly List<(long? Index, string? Id, string? Name, StringBuilder Arguments)> calls = [];
+    private string? model;
+    private string? tier;
+    private int searches;
+
+    /// <summary>Null until the provider has ended the answer without an error.</summary>
+    public ChatFinishReason? Finish { get; private set; }
+
+    /// <summary>Whether a tool call has begun. The program must not see it, or what follows, before the answer is recorded.</summary>
+    public bool HasCall { get; private set; }
+
+    public void ReadWhole(JsonElement answer)
+    {
+        ReadEnvelope(answer);
+        rest.AddRange(
+            format == WireFormat.Chat ? WireContents.OfItem(ChoiceOf(answer).At("message"))
+            : format == WireFormat.Responses ? answer.At("output").AsItems().SelectMany(WireContents.OfItem)
+            : WireContents.Of(answer.At("content"))
+        );
+    }
+
+    /// <summary>Returns the text or the reasoning that the event adds, if any.</summary>
+    public AIContent? ReadEvent(JsonElement data) =>
+        format == WireFormat.Chat ? ReadChunk(data)
+        : format == WireFormat.Responses ? ReadResponseEvent(data)
+        : ReadMessageEvent(data);
+
+    /// <summary>Returns everything that <see cref="ReadEvent"/> has not returned.</summary>
+    public ChatResponseUpdate End() =>
+        new(
+            ChatRole.Assistant,
+            [.. rest, .. calls.Select(call => WireContents.Call(call.Id, call.Name, $"{call.Arguments}")), .. UsageContents()]
+        )
+        {
+            ModelId = model,
+            FinishReason = Finish,
+            RawRepresentation = new WireUsage(usage, tier),
+        };
+
+    private static JsonElement ChoiceOf(JsonElement answer) =>
+        answer.At("choices").AsItems().FirstOrDefault(choice => choice.At("index").AsInteger() is null or 0);
+
+    private static TextContent? TextOf(JsonElement text) => text.AsString() is { Length: > 0 } some ? new(some) : null;
+
+    private static TextReasoningContent? ThoughtOf(JsonElement text) => text.AsString() is { Length: > 0 } some ? new(some) : null;
+
+    private static ChatFinishReason? FinishOf(string? reason) =>
+        reason switch
+        {
+            null or "" or "error" or "network_error" or "insufficient_system_resource" => null,
+            "failed" or "cancelled" or "queued" or "in_progress" => null,
+            "length" or "max_tokens" or "max_output_tokens" or "model_context_window_exceeded" => ChatFinishReason.Length,
+            "content_filter" or "refusal" => ChatFinishReason.ContentFilter,
+            "tool_calls" or "tool_use" => ChatFinishReason.ToolCalls,
+            _ => ChatFinishReason.Stop,
+        };
+
+    private AIContent? ReadChunk(JsonElement chunk)
+    {
+        ReadEnvelope(chunk);
+        var delta = ChoiceOf(chunk).At("delta");
+        foreach (var call in delta.At("tool_calls").AsItems())
+        {
+            var (index, function) = (call.At("index").AsInteger(), call.At("function"));
+            if (function.At("name").AsString() is { Length: > 0 } name)
+            {
+                BeginCall(index, call.At("id").AsString(), name);
+            }
+
+            AddArguments(index, function.At("arguments"));
+        }
+
+        return TextOf(delta.At("content")) ?? TextOf(delta.At("refusal")) ?? (AIContent?)ThoughtOf(delta.At("reasoning_content"));
+    }
+
+    private AIContent? ReadResponseEvent(JsonElement data)
+    {
+        ReadEnvelope(data.At("response"));
+        var type = data.At("type").AsString();
+        if (data.At("item") is var item && item.At("call_id").AsString() is not null)
+        {
+            HasCall = true;
+            rest.AddRange(type == "response.output_item.done" ? WireContents.OfItem(item) : []);
+        }
+
+        return type switch
+        {
+            "response.output_text.delta" or "response.refusal.delta" => TextOf(data.At("delta")),
+            "response.reasoning_summary_text.delta" or "response.reasoning_text.delta" => ThoughtOf(data.At("delta")),
+            _ => null,
+        };
+    }
+
+    private AIContent? ReadMessageEvent(JsonElement data)
+    {
+        var (index, block, delta) = (data.At("index").AsInteger(), data.At("content_block"), data.At("delta"));
+        ReadEnvelope(data.At("message"));
+        ReadEnvelope(delta);
+        ReadEnvelope(data);
+        if (block.At("type").AsString() == "tool_use")
+        {
+            BeginCall(index, block.At("id").AsString(), block.At("name").AsString());
+        }
+
+        AddArguments(index, delta.At("partial_json"));
+        return TextOf(delta.At("text")) ?? (AIContent?)ThoughtOf(delta.At("thinking"));
+    }
+
+    private void BeginCall(long? index, string? id, string? name)
+    {
+        HasCall = true;
+        calls.Add((index, id, name, new()));
+    }
+
+    private void AddArguments(long? index, JsonElement fragment) =>
+        calls.FindLast(call => call.Index == index).Arguments?.Append(fragment.AsString());
+
+    /// <summary>Reads what surrounds the contents. A later count replaces an earlier one.</summary>
+    private void ReadEnvelope(JsonElement answer)
+    {
+        model = answer.At("model").AsString() is { Length: > 0 } named ? named : model;
+        tier = answer.At("service_tier").AsString() ?? tier;
+        searches = Math.Max(searches, answer.At("output").AsItems().Count(item => item.At("type").AsString() == "web_search_call"));
+        Finish ??= FinishOf(
+            ChoiceOf(answer).At("finish_reason").AsString()
+                ?? answer.At("stop_reason").AsString()
+                ?? answer.At("incomplete_details").At("reason").AsString()
+                ?? answer.At("status").AsString()
+        );
+        if (answer.At("usage") is { ValueKind: JsonValueKind.Object } counts)
+        {
+            foreach (var count in counts.EnumerateObject().Where(count => count.Value.ValueKind != JsonValueKind.Null))
+            {
+                usage[count.Name] = JsonSerializer.SerializeToNode(count.Value);
+            }
+        }
+    }
+
+    private AIContent[] UsageContents()
+    {
+        if (usage.Count == 0)
+        {
+            return [];
+        }
+
+        var (input, output) = format == WireFormat.Chat ? ("prompt_tokens", "completion_tokens") : ("input_tokens", "output_tokens");
+        var cached = NumberIn(usage, $"{input}_details", "cached_tokens") ?? NumberIn(usage, "cache_read_input_tokens");
+        // Anthropic counts the cache apart from the input.
+        var apart = format == WireFormat.Messages ? (cached ?? 0) + (NumberIn(usage, "cache_creation_input_tokens") ?? 0) : 0;
+        var details = new UsageDetails
+        {
+            InputTokenCount = NumberIn(usage, input) + apart,
+            OutputTokenCount = NumberIn(usage, output),
+            TotalTokenCount = NumberIn(usage, "total_tokens"),
+            CachedInputTokenCount = cached,
+            ReasoningTokenCount = NumberIn(usage, $"{output}_details", "reasoning_tokens"),
+            AdditionalCounts = new() { ["WebSearchRequests"] = NumberIn(usage, "server_tool_use", "web_search_requests") ?? searches },
+        };
+        return [new UsageContent(details)];
+    }
+}
