@@ -24,7 +24,7 @@ internal sealed class ModelBackends : IDisposable
     /// <exception cref="ArgumentException">A variable is invalid.</exception>
     public ModelBackends(IReadOnlyDictionary<string, string> variables, HttpMessageHandler? handler = null)
     {
-        var set = variables.Where(one => one.Key.StartsWith(Prefix, StringComparison.Ordinal) && !string.IsNullOrWhiteSpace(one.Value));
+        var set = variables.Where(one => IsSetting(one.Key) && !string.IsNullOrWhiteSpace(one.Value));
         foreach (var settings in set.GroupBy(one => BackendOf(one.Key), one => one, StringComparer.Ordinal))
         {
             backends[settings.Key] = Read(settings.Key, settings.ToDictionary(one => one.Key.Split('_')[^1], one => one.Value.Trim()));
@@ -79,6 +79,10 @@ internal sealed class ModelBackends : IDisposable
     }
 
     public void Dispose() => http.Dispose();
+
+    /// <summary>The variables without a backend's name belong to <c>coordination models check</c>.</summary>
+    private static bool IsSetting(string variable) =>
+        variable.StartsWith(Prefix, StringComparison.Ordinal) && variable is not ($"{Prefix}KEY" or $"{Prefix}ENDPOINT");
 
     private static string Variable(string backend, string setting) => $"{Prefix}{backend.ToUpperInvariant()}_{setting}";
 
