@@ -57,6 +57,7 @@ micromamba installs the two environments of sdks/python into artifacts/python an
                     overlap     slow variants of regular tests: killed processes, a frozen broker node, the monitor in every theme and width
                     mcp         the MCP conformance suite and the TypeScript client
                     models      a real llama.cpp server with a random-weight model: costs, a full context, killed servers and workers
+                    sdks        2,000 random programs in each SDK, killed and frozen gateways and programs, and the gateway's benchmark
                     packages    two builds of one commit, compared
                     native      all broker and database tests on native servers
                     newest      the tests that depend on a server's version, on PostgreSQL 18 and RabbitMQ 4.2

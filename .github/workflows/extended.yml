@@ -38,6 +38,7 @@ jobs:
           - overlap
           - mcp
           - models
+          - sdks
           - packages
           - native
           - newest

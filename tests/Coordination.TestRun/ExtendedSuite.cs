@@ -90,6 +90,14 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
             "a real llama.cpp server with a random-weight model: costs, a full context, killed servers and workers",
             [Marked("Models", "needs=model-server"), Marked("TicketTriage", "needs=model-server")]
         ),
+        new(
+            "sdks",
+            "2,000 random programs in each SDK, killed and frozen gateways and programs, and the gateway's benchmark",
+            [
+                Classes("Gateway", "Any_program_in_an_SDK", "When_a_process_fails_around_a_call", "What_the_gateway_costs")
+                    .With(TestSize.Variable, "2000"),
+            ]
+        ),
         new("packages", "two builds of one commit, compared", [Marked("Packages", "long=packages").With("COORDINATION_PACK_TWICE", "1")]),
         new(Native, "all broker and database tests on native servers", []),
         new(Newest, "the tests that depend on a server's version, on PostgreSQL 18 and RabbitMQ 4.2", []),
