@@ -1,0 +1,181 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Coordination.Contracts;
+using Coordination.Gateway;
+using Coordination.TestHost;
+using Coordination.Workers;
+
+namespace Coordination.Host.Tests.Programs;
+
+public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
+{
+    private const string Pay = """{"op":"effect","tool":{"name":"pay"},"args":{"cents":5},"body":[{"op":"return","value":"paid"}]}""";
+    private static readonly AgentContract<JsonElement, JsonElement> Script = new("script");
+
+    private readonly ScriptedProgram program = new();
+    private ProgramConnection? connection;
+    private CoordinationTestHost host = null!;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact(Timeout = 30_000)]
+    public async Task A_step_pays_once_across_a_sleep_and_a_question()
+    {
+        var run = await SubmitAsync(
+            Pay,
+            """{"op":"sleep","ms":60000}""",
+            """{"op":"ask","name":"more","text":"How many?","schema":{"type":"integer","maximum":9}}""",
+            """{"op":"read","tool":{"name":"look"},"body":[{"op":"return","value":null}]}"""
+        );
+        await host.AdvanceAsync(TimeSpan.FromMinutes(2), Token);
+        await host.AnswerAsync(run, "more", 10, Token);
+        await host.AnswerAsync(run, "more", 7, Token);
+
+        (await OutputAsync(run)).ShouldBe("""["paid",null,7,null]""");
+        Messages("call").Count(call => call["key"] is not null).ShouldBe(1);
+        Messages("call").ShouldAllBe(call => (long)call["notAfter"]! > 0);
+        Messages("deliver").ShouldAllBe(delivery => delivery["error"] == null);
+    }
+
+    [Fact(Timeout = 30_000)]
+    public async Task A_backoff_is_not_delivered_and_the_final_failure_is()
+    {
+        var run = await SubmitAsync(
+            """{"op":"read","tool":{"name":"look"},"body":[{"op":"return","error":{"kind":"status","status":503}}]}""",
+            """{"op":"missing","what":"the lookup"}"""
+        );
+
+        (await OutputAsync(run)).ShouldBe("""["effect"]""");
+        Messages("call").Count().ShouldBe(3);
+        Messages("deliver").ShouldAllBe(delivery => !(bool)delivery["error"]!["retryable"]!);
+    }
+
+    [Fact(Timeout = 30_000)]
+    public async Task A_time_limit_ends_the_wait_inside_it()
+    {
+        var run = await SubmitAsync(
+            """{"op":"timeout","name":"patience","ms":60000}""",
+            """{"op":"ask","name":"more","text":"More?","schema":{"type":"boolean"}}"""
+        );
+        await host.AdvanceAsync(TimeSpan.FromMinutes(2), Token);
+
+        (await OutputAsync(run)).ShouldBe("[null]");
+    }
+
+    [Fact(Timeout = 30_000)]
+    public async Task Children_and_messages_carry_plain_JSON()
+    {
+        var run = await SubmitAsync(
+            """{"op":"progress","percent":5}""",
+            """{"op":"publish","text":"Hello"}""",
+            """{"op":"emit","event":"Shop.Events:Paid","message":{"cents":5}}""",
+            """{"op":"child","name":"first","contract":"script.v1","input":{"script":[{"op":"return","value":null}]}}""",
+            """{"op":"receive","name":"note","timeoutMs":60000}""",
+            """{"op":"sleep"}"""
+        );
+        await host.Runs.SendAsync(run, "note", new { text = "hi" }, cancellationToken: Token);
+
+        var values = JsonNode.Parse(await OutputAsync(run))!;
+        values[0].ShouldBeNull();
+        ((string?)values[1]!["payload"]!["text"]).ShouldBe("hi");
+        ((string?)values[2]).ShouldBe("invalid");
+    }
+
+    [Fact(Timeout = 30_000)]
+    public async Task A_probe_resolves_a_call_whose_connection_broke()
+    {
+        var run = await SubmitAsync(
+            """
+            {"op":"effect","tool":{"name":"pay","class":"probed","settleTimeMs":0},"probe":true,"body":[{"op":"return","error":{"kind":"broken"}}],
+             "probeBody":[{"op":"return","value":{"outcome":"happened","result":"found"}}]}
+            """
+        );
+
+        (await OutputAsync(run)).ShouldBe("""["found"]""");
+        Messages("call").Select(call => (string?)call["function"]).ShouldBe(["call", "probe"]);
+    }
+
+    [Fact(Timeout = 30_000)]
+    public async Task The_clean_up_of_a_failed_step_gets_its_effects()
+    {
+        var run = await SubmitAsync(Pay, """{"op":"return","error":{"kind":"unknown","type":"KeyError"}}""");
+
+        await host.RunToEndAsync(run, Token);
+        await host.AdvanceAsync(TimeSpan.FromMinutes(1), Token);
+
+        var effect = Messages("start").First(start => (string?)start["method"] == "cleanUp")["effects"]![0]!;
+        ((string?)effect["tool"], (int?)effect["arguments"]!["cents"], (string?)effect["result"]).ShouldBe(("pay", 5, "paid"));
+    }
+
+    [Theory(Timeout = 30_000)]
+    [InlineData("""{"op":"teleport"}""", "does not know the request 'teleport'")]
+    [InlineData("""{"op":"emit","event":"Paid","message":{}}""", "Namespace:Type")]
+    [InlineData("""{"op":"return","error":{"kind":"permanent","message":"No such order."}}""", "No such order.")]
+    public async Task A_failed_step_names_its_cause(string request, string cause)
+    {
+        var id = await SubmitAsync(request);
+
+        var run = await host.RunToEndAsync(id, Token);
+
+        run.Detail.ShouldNotBeNull().ShouldContain(cause);
+    }
+
+    [Theory(Timeout = 30_000)]
+    [InlineData("\"protocol\":1", "\"protocol\":2", "version 2")]
+    [InlineData("script.v1", "Script", "not a contract name")]
+    public async Task A_hello_that_cannot_be_served_is_refused_on_both_sides(string valid, string invalid, string cause)
+    {
+        var refusal = await Should.ThrowAsync<GatewayException>(async () =>
+        {
+            await using var refused = await program.ConnectAsync(ScriptedProgram.Hello.Replace(valid, invalid, StringComparison.Ordinal));
+            new Microsoft.Extensions.DependencyInjection.ServiceCollection().AddRemoteAgents(refused);
+        });
+        await program.Serving;
+
+        refusal.Message.ShouldContain(cause);
+        ((string)Messages("refused").Single()["message"]!).ShouldContain(cause);
+    }
+
+    [Fact(Timeout = 30_000)]
+    public async Task A_connection_without_the_token_is_refused_and_the_gateway_goes_on_waiting()
+    {
+        using var stranger = new ScriptedProgram();
+        var options = new GatewayOptions { Token = "secret", Listening = address => _ = ConnectBothAsync(address) };
+
+        connection = await ProgramConnection.OpenAsync(options, Token);
+
+        ((string?)stranger.Received.Single()["type"]).ShouldBe("refused");
+
+        async Task ConnectBothAsync(System.Net.IPEndPoint address)
+        {
+            await stranger.ServeAsync(address, ScriptedProgram.Hello.Replace("secret", "guess", StringComparison.Ordinal));
+            await program.ServeAsync(address, ScriptedProgram.Hello);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (host is not null)
+            await host.DisposeAsync();
+        if (connection is not null)
+            await connection.DisposeAsync();
+        program.Dispose();
+    }
+
+    private IEnumerable<JsonNode> Messages(string type) => program.Received.Where(message => (string?)message["type"] == type);
+
+    private async Task<Guid> SubmitAsync(params string[] requests)
+    {
+        connection = await program.ConnectAsync();
+        host = await CoordinationTestHost.StartAsync(builder => builder.Services.AddRemoteAgents(connection), cancellationToken: Token);
+        var input = JsonElement.Parse($$"""{"script":[{{string.Join(',', requests)}}]}""");
+        return (await host.Runs.SubmitAsync(Script, input, cancellationToken: Token)).RunId;
+    }
+
+    private async Task<string> OutputAsync(Guid runId)
+    {
+        var run = await host.RunToEndAsync(runId, Token);
+        run.Outputs.ShouldNotBeEmpty(run.Detail);
+        return JsonSerializer.Serialize(run.Outputs.Values.Single());
+    }
+}
