@@ -30,7 +30,7 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
     public static IReadOnlyList<AgentRegistration> AgentsOf(ProgramConnection program) =>
         program.Hello.Items("agents") is [_, ..] agents
             ? [.. agents.Select(agent => RegistrationOf(program, agent))]
-            : throw new ArgumentException("The program serves no agent.");
+            : throw new ArgumentException("The program serves no agent.", nameof(program));
 
     public override async Task<JsonElement> ExecuteAsync(
         IServiceProvider services,

@@ -57,5 +57,5 @@ internal static class JsonMembers
                 .Select(item => item.ValueKind == JsonValueKind.String ? item.GetString()! : throw Invalid(name, "a list of strings")),
         ];
 
-    public static ArgumentException Invalid(string name, string expected) => new($"'{name}' must be {expected}.");
+    public static ArgumentException Invalid(string name, string expected) => new($"'{name}' must be {expected}.", nameof(name));
 }

@@ -10,7 +10,7 @@ internal static class RemoteContracts
     public static AgentContract<JsonElement, JsonElement> Named(string name) =>
         name.Split(".v") is [var type, var major] && int.TryParse(major, NumberStyles.None, CultureInfo.InvariantCulture, out var version)
             ? new(type, version)
-            : throw new ArgumentException($"'{Text.Bounded(name, 100)}' is not a contract name such as 'payer.v1'.");
+            : throw new ArgumentException($"'{Text.Bounded(name, 100)}' is not a contract name such as 'payer.v1'.", nameof(name));
 
     /// <summary>Returns why a step's input does not fit, or null. A caller with a newer type writes its unset members as null, which this agent need not know.</summary>
     public static string? InputFault(JsonElement schema, JsonElement input) =>

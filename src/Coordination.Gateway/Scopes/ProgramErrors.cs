@@ -6,7 +6,7 @@ using Coordination.Contracts;
 namespace Coordination.Gateway;
 
 /// <summary>An exception of the program. Its stack trace is the program's own.</summary>
-internal sealed class ProgramException(string type, string message, string? traceback) : Exception($"{type}: {message}")
+internal sealed class ProgramException(string type, string message, string? traceback) : Exception($"{type}: {message}"), IForeignException
 {
     public string Type => type;
 

@@ -167,7 +167,10 @@ internal sealed class RemoteScope
     {
         if (request.Id <= lastRequest || !flows.TryGetValue(request.After, out var flow))
         {
-            throw new ArgumentException($"Request {request.Id} must have a higher id than the last one, and follow an earlier request.");
+            throw new ArgumentException(
+                $"Request {request.Id} must have a higher id than the last one, and follow an earlier request.",
+                nameof(request)
+            );
         }
 
         lastRequest = request.Id;
@@ -205,7 +208,10 @@ internal sealed class RemoteScope
         }
         else if (!Execution.Handlers.Any(handler => handler.TryMake(request)))
         {
-            throw new ArgumentException($"The gateway does not know the request '{Text.Bounded(request.Op, 50)}'. Update the tool.");
+            throw new ArgumentException(
+                $"The gateway does not know the request '{Text.Bounded(request.Op, 50)}'. Update the tool.",
+                nameof(request)
+            );
         }
     }
 

@@ -107,8 +107,14 @@ internal static class GatewayCommand
         void Crash()
         {
             Say(LogLevel.Critical, $"{program!.Loss} The gateway exits. Other workers take over its steps when their leases have expired.");
-            program.Process?.Kill(entireProcessTree: true);
-            Environment.Exit(ExitCode.Failed);
+            try
+            {
+                program.Process?.Kill(entireProcessTree: true);
+            }
+            finally
+            {
+                Environment.Exit(ExitCode.Failed);
+            }
         }
     }
 

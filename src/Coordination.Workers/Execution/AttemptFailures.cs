@@ -75,7 +75,7 @@ internal static class AttemptFailures
     private static string TypeOf(Exception exception) =>
         exception is AggregateException or TargetInvocationException && exception.InnerException is { } inner
             ? TypeOf(inner)
-            : exception.GetType().Name;
+            : (exception as IForeignException)?.Type ?? exception.GetType().Name;
 
     private static string StackTraceOf(Exception exception)
     {

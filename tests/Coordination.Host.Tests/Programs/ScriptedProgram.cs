@@ -12,9 +12,22 @@ namespace Coordination.Host.Tests.Programs;
 /// </summary>
 internal sealed class ScriptedProgram : IDisposable
 {
-    public const string Hello = """{"type":"hello","protocol":1,"token":"secret","agents":[{"contract":"script.v1","compensates":true,"cleansUp":true}]}""";
+    public const string Hello =
+        """{"type":"hello","protocol":1,"token":"secret","agents":[{"contract":"script.v1","compensates":true,"cleansUp":true}]}""";
 
-    private static readonly string[] OneWay = ["branch", "cancel", "publish", "progress", "emit", "missing", "set", "spent", "timeout", "return"];
+    private static readonly string[] OneWay =
+    [
+        "branch",
+        "cancel",
+        "publish",
+        "progress",
+        "emit",
+        "missing",
+        "set",
+        "spent",
+        "timeout",
+        "return",
+    ];
 
     private readonly TcpClient client = new() { NoDelay = true };
     private readonly Dictionary<int, Scope> scopes = [];
@@ -60,10 +73,14 @@ internal sealed class ScriptedProgram : IDisposable
         switch ((string?)message["type"])
         {
             case "start":
-                return scopes[(int)message["scope"]!] = new Scope((string?)message["method"] == "execute" ? message["input"]!["script"]!.AsArray() : []);
+                return scopes[(int)message["scope"]!] = new Scope(
+                    (string?)message["method"] == "execute" ? message["input"]!["script"]!.AsArray() : []
+                );
             case "call":
                 var request = scopes[(int)message["of"]!].Script[(int)message["request"]! - 1]!;
-                return scopes[(int)message["scope"]!] = new Scope(request[(string?)message["function"] == "probe" ? "probeBody" : "body"]!.AsArray());
+                return scopes[(int)message["scope"]!] = new Scope(
+                    request[(string?)message["function"] == "probe" ? "probeBody" : "body"]!.AsArray()
+                );
             case "deliver":
                 var scope = scopes[(int)message["scope"]!];
                 scope.Values.Add((message["error"]?["kind"] ?? message["value"])?.DeepClone());

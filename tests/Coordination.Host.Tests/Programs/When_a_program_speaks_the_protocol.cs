@@ -111,6 +111,7 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
     [InlineData("""{"op":"teleport"}""", "does not know the request 'teleport'")]
     [InlineData("""{"op":"emit","event":"Paid","message":{}}""", "Namespace:Type")]
     [InlineData("""{"op":"return","error":{"kind":"permanent","message":"No such order."}}""", "No such order.")]
+    [InlineData("""{"op":"return","error":{"kind":"unknown","type":"KeyError","message":"secret"}}""", "Unhandled KeyError on worker")]
     public async Task A_failed_step_names_its_cause(string request, string cause)
     {
         var id = await SubmitAsync(request);
