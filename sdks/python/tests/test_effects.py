@@ -59,7 +59,7 @@ def test_an_uncaught_failure_goes_back_by_its_reference_even_from_a_task_group()
         await gateway.start()
         [ended] = await gateway.deliver(1, error={"ref": 7, "kind": "effect", "message": "Down."})
         assert ended["error"]["ref"] == 7
-        assert "in grouped" in ended["error"]["traceback"]
+        assert ended["error"]["traceback"].splitlines()[1].endswith("in grouped")
 
     play(grouped, script)
 

@@ -65,9 +65,17 @@ def to_wire(error: BaseException) -> JsonObject:
         "kind": "unknown",
         "type": type(error).__name__,
         "message": _writable(str(error)[:_MOST_CHARACTERS]),
-        "traceback": _writable("".join(traceback.format_exception(error))[-_MOST_CHARACTERS:]),
+        "traceback": _writable(_traceback(error)[-_MOST_CHARACTERS:]),
         **(_own_facts(error) or _network_facts(error)),
     }
+
+
+def _traceback(error: BaseException) -> str:
+    """Begin at the agent's code. The SDK's frames above it are always the same."""
+    first = error.__traceback__
+    while first and first.tb_next and first.tb_frame.f_globals.get("__package__") == __package__:
+        first = first.tb_next
+    return "".join(traceback.format_exception(type(error), error, first))
 
 
 def _own_facts(error: BaseException) -> JsonObject:

@@ -13,7 +13,11 @@ class GatewayError(CoordinationError):
 
 
 class Failure(CoordinationError):
-    """A failure with a reason code. If the agent does not catch it, it ends the step's attempt."""
+    """Ends the step's attempt, unless the agent catches it.
+
+    The message reaches the run, so it must have no secrets. The code is one of the product's reason codes, and the
+    engine replaces any other.
+    """
 
     ref: int | None = None
     """Identifies a failure that the gateway has delivered, so that it can throw the original again."""
@@ -25,11 +29,11 @@ class Failure(CoordinationError):
 
 
 class PermanentFailure(Failure):
-    """Raise it if a retry cannot help. In an effect's function, it also says that the effect has not happened."""
+    """Raise it if a retry cannot help, in an agent or in the function of a call."""
 
 
 class TransientFailure(Failure):
-    """Raise it if a retry may help."""
+    """Raise it if a retry may help. The engine waits for at least `retry_after`."""
 
     def __init__(self, message: str, code: str | None = None, retry_after: timedelta | float | None = None) -> None:
         super().__init__(message, code)

@@ -86,6 +86,5 @@ class RunFailed(CoordinationError):
     """A run has ended without completing."""
 
     def __init__(self, state: RunState) -> None:
-        cause = f" {state.failure.message}" if state.failure else ""
-        super().__init__(f"Run {state.id} has ended as {state.status}.{cause}")
+        super().__init__(state.failure.message if state.failure else f"Run {state.id} ended as {state.status}.")
         self.state = state
