@@ -5,7 +5,6 @@ using Coordination.Host.CommandLine;
 using Coordination.Host.Logging;
 using Coordination.Host.Serving;
 using Coordination.Host.Settings;
-using Coordination.Persistence;
 using Coordination.Workers;
 
 namespace Coordination.Host.Development;

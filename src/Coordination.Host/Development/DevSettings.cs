@@ -1,6 +1,5 @@
 using Coordination.Host.CommandLine;
 using Coordination.Host.Settings;
-using Coordination.Persistence;
 
 namespace Coordination.Host.Development;
 

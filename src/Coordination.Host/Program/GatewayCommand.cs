@@ -26,10 +26,15 @@ internal static class GatewayCommand
             Description = $"Wait here for a program that has the token in {GatewayOptions.TokenVariable}, instead of starting one.",
             HelpName = "127.0.0.1:PORT",
         };
+        var test = new Option<bool>("--test")
+        {
+            Description = "Serve an SDK's test host: no server, a temporary database, and a clock that skips.",
+        };
         var command = new Command("gateway", "Run a worker for a program whose agents are written in another language.")
         {
             program,
             listen,
+            test,
         }.WithExamples("coordination gateway -- python agent.py", "coordination gateway --listen 127.0.0.1:7411");
         Invocation.Attach(
             command,
@@ -37,7 +42,9 @@ internal static class GatewayCommand
             (invocation, cancellationToken) =>
             {
                 var options = OptionsOf(invocation, invocation.Arguments.GetValue(program) ?? [], invocation.Arguments.GetValue(listen));
-                return ServeAsync(invocation, invocation.Settings(Needs.Broker | Needs.Database), options, cancellationToken);
+                return invocation.Arguments.GetValue(test)
+                    ? TestMode.TestGateway.ServeAsync(options, cancellationToken)
+                    : ServeAsync(invocation, invocation.Settings(Needs.Broker | Needs.Database), options, cancellationToken);
             }
         );
         return command;

@@ -132,7 +132,7 @@ public sealed partial class CoordinationTestHost
             return new(ended.OnlyOutput<TOutput>(), ended);
         }
 
-        var errors = string.Join('\n', Errors.Of(await TreeAsync(ended, cancellationToken).ConfigureAwait(false)));
+        var errors = string.Join('\n', await ErrorsOfAsync(ended, cancellationToken).ConfigureAwait(false));
         throw errors.Length == 0 ? new RunFailure(ended) : ExceptionDispatchInfo.SetRemoteStackTrace(new RunFailure(ended), errors);
     }
 #pragma warning restore RS0026

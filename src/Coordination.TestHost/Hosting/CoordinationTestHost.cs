@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json;
 using Coordination.Persistence;
 using Microsoft.Extensions.Hosting;
 
@@ -137,6 +138,20 @@ public sealed partial class CoordinationTestHost : IAsyncDisposable
             DeleteFolder();
         }
     }
+
+    /// <summary>Disposes the host without the last replays.</summary>
+    internal ValueTask AbandonAsync()
+    {
+        hasFailed = true;
+        return DisposeAsync();
+    }
+
+    /// <summary>Returns the events of a type that is known only by its name, <c>Namespace:Type</c>.</summary>
+    internal IReadOnlyList<JsonElement> Emitted(string typeName) => Services.GetRequiredService<EmittedEvents>().Of(typeName);
+
+    /// <summary>Describes the last exception of each step in a run's tree.</summary>
+    internal async Task<IEnumerable<string>> ErrorsOfAsync(RunInfo run, CancellationToken cancellationToken) =>
+        Errors.Of(await TreeAsync(run, cancellationToken).ConfigureAwait(false));
 
     private void DeleteFolder()
     {

@@ -9,12 +9,14 @@ internal sealed class EmittedEvents(IOutboxRelay relay) : IOutboxRelay
 {
     private readonly ConcurrentQueue<OutboxRow> events = new();
 
-    public IReadOnlyList<T> Of<T>() =>
+    public IReadOnlyList<T> Of<T>() => [.. Of(DomainEvents.TypeNameOf(typeof(T))).Select(json => (T)DomainEvents.Read(json, typeof(T)))];
+
+    public IReadOnlyList<JsonElement> Of(string typeName) =>
         [
             .. events
-                .Where(row => row.Message.MessageType == $"urn:message:{DomainEvents.TypeNameOf(typeof(T))}")
+                .Where(row => row.Message.MessageType == $"urn:message:{typeName}")
                 .OrderBy(row => row.Id)
-                .Select(row => (T)DomainEvents.Read(JsonElement.Parse(row.Message.Body).GetProperty("message"), typeof(T))),
+                .Select(row => JsonElement.Parse(row.Message.Body).GetProperty("message")),
         ];
 
     public void Committed(IReadOnlyList<OutboxRow> rows, IReadOnlyList<long> olderPending)

@@ -1,0 +1,101 @@
+"""The process of `coordination gateway --test`, and the thread in which a test's agents run."""
+
+import asyncio
+import os
+import secrets
+import shutil
+import subprocess
+import threading
+from collections.abc import Sequence
+from concurrent.futures import FIRST_COMPLETED, Future, wait
+from typing import Any
+
+from ._loop import TurnLoop
+from ._worker import Worker
+from .agents import Agent
+from .errors import GatewayError
+
+_LISTENING = "Listening on "
+_EXIT_SECONDS = 10
+
+
+class GatewayProcess:
+    """Serves the agents to a gateway in test mode, and exchanges the test's messages with it."""
+
+    def __init__(self, agents: Sequence[Agent[Any, Any]]) -> None:
+        self._agents = agents
+        self._token = secrets.token_hex(32)
+        self._process = subprocess.Popen(
+            [_command(), "gateway", "--test", "--listen", "127.0.0.1:0"],
+            env={**os.environ, "COORDINATION_GATEWAY_TOKEN": self._token},
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            text=True,
+        )
+        self._connected: Future[tuple[asyncio.AbstractEventLoop, Worker]] = Future()
+        self._ended: Future[None] = Future()
+        self._answers: dict[int, Future[dict[str, Any]]] = {}
+        self._thread = threading.Thread(target=self._run, name="coordination agents", daemon=True)
+        self._thread.start()
+
+    def ask(self, message: dict[str, Any], seconds: float) -> dict[str, Any]:
+        """Send one operation, and return the gateway's answer."""
+        number = len(self._answers) + 1
+        answer = self._answers[number] = Future()
+        loop, worker = self._connected.result(seconds)
+        if not self._ended.done():
+            loop.call_soon_threadsafe(worker.send, {"type": "test", "id": number, **message})
+        either: list[Future[Any]] = [answer, self._ended]
+        wait(either, seconds, FIRST_COMPLETED)
+        if answer.done():
+            return answer.result()
+        if self._ended.done():
+            raise GatewayError("The test's gateway has ended. Its standard error has the cause.")
+        raise GatewayError("The test's gateway does not answer. Does an agent block the event loop?")
+
+    def close(self, *, has_stopped: bool) -> None:
+        """Wait for the gateway's exit. After SIGTERM too, it deletes its database."""
+        if not has_stopped:
+            self._process.terminate()
+        try:
+            self._process.wait(_EXIT_SECONDS)
+        except subprocess.TimeoutExpired:
+            self._process.kill()
+            self._process.wait()
+        self._thread.join(_EXIT_SECONDS)
+
+    def _run(self) -> None:
+        try:
+            with asyncio.Runner(loop_factory=TurnLoop) as runner:
+                runner.run(self._serve(self._address()))
+        except Exception as error:
+            if self._connected.done():
+                raise
+            self._connected.set_exception(error)
+        finally:
+            self._ended.set_result(None)
+
+    def _address(self) -> str:
+        assert self._process.stdout is not None
+        with self._process.stdout as output:
+            line: str = output.readline()
+        if not line.startswith(_LISTENING):
+            raise GatewayError("`coordination gateway --test` has not started. Use a tool of the SDK's release.")
+        return line.removeprefix(_LISTENING).strip()
+
+    async def _serve(self, address: str) -> None:
+        worker = Worker(self._agents, on_message=self._receive)
+        await worker.connect(address, self._token)
+        self._connected.set_result((asyncio.get_running_loop(), worker))
+        await worker.run()
+
+    def _receive(self, message: dict[str, Any]) -> None:
+        if message["type"] == "tested":
+            self._answers[message["id"]].set_result(message)
+
+
+def _command() -> str:
+    name = os.environ.get("COORDINATION_BIN") or "coordination"
+    if (path := shutil.which(name)) is None:
+        raise GatewayError(f"The command '{name}' was not found. Put it on the PATH, or its path in COORDINATION_BIN.")
+    return path

@@ -1,0 +1,198 @@
+"""Tests agents on the real engine, with a temporary database, scripted models and a clock that skips."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from types import TracebackType
+from typing import Any, Generic, Self, TypeVar, overload
+
+from ._json import Duration, dump, load, milliseconds
+from ._test_gateway import GatewayProcess
+from .agents import Agent
+from .contracts import Contract, In, Out
+from .errors import CoordinationError
+
+__all__ = ["Question", "Reply", "Run", "RunFailed", "TestHost", "TestHostError", "ToolCall"]
+
+T = TypeVar("T")
+
+# What the gateway may need beyond the test's own limit, to start or to describe what is still busy.
+_MARGIN_SECONDS = 30
+
+
+@dataclass(frozen=True)
+class ToolCall:
+    """A scripted model's call of a tool."""
+
+    name: str
+    arguments: Mapping[str, Any] = field(default_factory=dict)
+
+
+Reply = str | ToolCall | Sequence[str | ToolCall]
+"""One reply of a scripted model."""
+
+
+@dataclass(frozen=True)
+class Run(Generic[Out]):
+    """A run of a test host."""
+
+    id: str
+    output_type: type[Out] = field(repr=False)
+
+
+@dataclass(frozen=True)
+class Question:
+    """An open question of a run, or of one of its child runs."""
+
+    id: str
+    text: str
+    subject: Any
+    assignee: str | None
+
+
+class TestHostError(CoordinationError):
+    """A replay differs, a run waits for something that the test has not given it, or an operation is invalid."""
+
+    __test__ = False
+
+
+class RunFailed(CoordinationError):
+    """The run has ended without completing. The text has the tracebacks of its agents."""
+
+    def __init__(self, message: str, status: str, reason: str | None) -> None:
+        super().__init__(message)
+        self.status = status
+        self.reason = reason
+
+
+class TestHost:
+    """Runs agents in a thread of this process, so that mocks work. Use it in a `with` block.
+
+    `models` has the replies of each backend, in their order; no provider is called. With `replay`, each step is
+    replayed when it completes or is suspended, and a difference fails the test. `timeout` limits the real time of
+    each call. The command `coordination` must be on the PATH, or its path in COORDINATION_BIN.
+    """
+
+    __test__ = False
+
+    def __init__(
+        self,
+        agents: Sequence[Agent[Any, Any]],
+        *,
+        models: Mapping[str, Sequence[Reply]] | None = None,
+        replay: bool = True,
+        timeout: Duration = 60,
+    ) -> None:
+        self._agents = agents
+        self._scripts = {backend: _script(replies) for backend, replies in (models or {}).items()}
+        self._replay = replay
+        self._timeout_ms = milliseconds(timeout) or 0
+        self._gateway: GatewayProcess | None = None
+
+    def __enter__(self) -> Self:
+        self._gateway = GatewayProcess(self._agents)
+        try:
+            self._ask("start", models=self._scripts, replay=self._replay, timeoutMs=self._timeout_ms)
+        except BaseException:
+            self._close(has_stopped=False)
+            raise
+        return self
+
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None
+    ) -> None:
+        has_stopped = False
+        try:
+            # The last replays must not hide the test's own failure.
+            if error is None:
+                self._ask("stop")
+                has_stopped = True
+        finally:
+            self._close(has_stopped=has_stopped)
+
+    def submit(
+        self,
+        agent: Agent[In, Out] | Contract[In, Out],
+        input: In,
+        *,
+        within: Duration | None = None,
+    ) -> Run[Out]:
+        """Start a run. `within` replaces its deadline of seven days."""
+        return self._submit(agent, input, withinMs=milliseconds(within))
+
+    def turn(self, agent: Agent[In, Out] | Contract[In, Out], key: str, input: In) -> Run[Out]:
+        """Send a turn to the conversation with this key."""
+        return self._submit(agent, input, conversation=key)
+
+    def advance(self, time: Duration) -> None:
+        """Skip time, and wait until the engine is idle."""
+        self._ask("advance", ms=milliseconds(time))
+
+    def questions(self, run: Run[Any]) -> list[Question]:
+        """Wait until the engine is idle, and return the open questions."""
+        return [Question(**question) for question in self._ask("questions", runId=run.id)]
+
+    def answer(self, run: Run[Any], question: str, answer: object) -> None:
+        """Answer an open question by its id. This skips no time."""
+        self._ask("answer", runId=run.id, question=question, answer=dump(answer))
+
+    def send(self, run: Run[Any], name: str, payload: object = None) -> None:
+        """Send the run a message."""
+        self._ask("send", runId=run.id, name=name, payload=dump(payload))
+
+    def cancel(self, run: Run[Any]) -> None:
+        """Request the run's cancellation."""
+        self._ask("cancel", runId=run.id)
+
+    def run_to_end(self, run: Run[Out]) -> Out:
+        """Skip time until the run has ended, and return its output. Raise RunFailed unless it has completed."""
+        output: Out = load(self._ask("runToEnd", runId=run.id), run.output_type)
+        return output
+
+    @overload
+    def emitted(self, event: str) -> list[Any]: ...
+
+    @overload
+    def emitted(self, event: str, returns: type[T]) -> list[T]: ...
+
+    def emitted(self, event: str, returns: Any = Any) -> list[Any]:
+        """Return the events of this name that completed steps have emitted, in their order."""
+        return [load(message, returns) for message in self._ask("emitted", event=event)]
+
+    def model_requests(self, backend: str) -> list[dict[str, Any]]:
+        """Return the JSON bodies that have reached a scripted model. A replayed call does not reach it."""
+        return list(self._ask("modelRequests", backend=backend))
+
+    def _submit(self, agent: Agent[In, Out] | Contract[In, Out], input: In, **members: object) -> Run[Out]:
+        contract = agent.contract if isinstance(agent, Agent) else agent
+        run_id = self._ask("submit", contract=contract.name, input=dump(input, contract.input), **members)
+        return Run(run_id, contract.output)
+
+    def _ask(self, op: str, **members: object) -> Any:
+        __tracebackhide__ = True
+        if self._gateway is None:
+            raise TestHostError("The test host is not running. Use it in a `with` block.")
+        answer = self._gateway.ask({"op": op, **members}, self._timeout_ms / 1000 + _MARGIN_SECONDS)
+        if (error := answer.get("error")) is None:
+            return answer.get("value")
+        if error["kind"] == "run":
+            raise RunFailed(error["message"], error["status"], error.get("reason"))
+        raise TestHostError(error["message"])
+
+    def _close(self, *, has_stopped: bool) -> None:
+        gateway, self._gateway = self._gateway, None
+        if gateway is not None:
+            gateway.close(has_stopped=has_stopped)
+
+
+def _script(replies: Sequence[Reply]) -> list[dict[str, Any]]:
+    if isinstance(replies, str):
+        raise TypeError("A model's script is a list of replies, not a string.")
+    return [_reply([reply] if isinstance(reply, str | ToolCall) else reply) for reply in replies]
+
+
+def _reply(parts: Sequence[str | ToolCall]) -> dict[str, Any]:
+    texts = [part for part in parts if isinstance(part, str)]
+    calls = [
+        {"name": part.name, "arguments": dump(dict(part.arguments))} for part in parts if isinstance(part, ToolCall)
+    ]
+    return {"text": "".join(texts) if texts else None, "toolCalls": calls}

@@ -1,0 +1,79 @@
+"""The providers' own clients read a scripted model in each wire format."""
+
+import itertools
+import json
+
+import pytest
+from anthropic import AsyncAnthropic
+from openai import AsyncOpenAI
+from pydantic import BaseModel
+
+from coordination import Context, agent
+from coordination.testing import Reply, RunFailed, TestHost, ToolCall
+
+pytestmark = pytest.mark.usefixtures("tool")
+
+
+class Call(BaseModel):
+    format: str
+    stream: bool
+
+
+async def chat(ctx: Context, stream: bool) -> list[str]:
+    api = AsyncOpenAI(**ctx.model("openai")).chat.completions
+    if stream:
+        async with api.stream(model="m", messages=[{"role": "user", "content": "Hi"}]) as events:
+            message = (await events.get_final_completion()).choices[0].message
+            return [message.content or "", *(call.function.arguments for call in message.tool_calls or [])]
+    whole = (await api.create(model="m", messages=[{"role": "user", "content": "Hi"}])).choices[0].message
+    return [whole.content or "", *(c.function.arguments for c in whole.tool_calls or [] if c.type == "function")]
+
+
+async def responses(ctx: Context, stream: bool) -> list[str]:
+    api = AsyncOpenAI(**ctx.model("openai")).responses
+    if stream:
+        async with api.stream(model="m", input="Hi") as events:
+            final = await events.get_final_response()
+            return [final.output_text, *(item.arguments for item in final.output if item.type == "function_call")]
+    whole = await api.create(model="m", input="Hi")
+    return [whole.output_text, *(item.arguments for item in whole.output if item.type == "function_call")]
+
+
+async def messages(ctx: Context, stream: bool) -> list[str]:
+    api = AsyncAnthropic(**ctx.model("anthropic")).messages
+    if stream:
+        async with api.stream(model="m", max_tokens=50, messages=[{"role": "user", "content": "Hi"}]) as events:
+            blocks = (await events.get_final_message()).to_dict()["content"]
+    else:
+        whole = await api.create(model="m", max_tokens=50, messages=[{"role": "user", "content": "Hi"}])
+        blocks = whole.to_dict()["content"]
+    assert isinstance(blocks, list)
+    return [block.get("text") or json.dumps(block["input"]) for block in blocks]
+
+
+@agent("asker.v1")
+async def asker(call: Call, ctx: Context) -> list[str]:
+    text, *arguments = await {"chat": chat, "responses": responses, "messages": messages}[call.format](ctx, call.stream)
+    return [text, *(json.loads(one)["order"] for one in arguments)]
+
+
+@agent("teller.v1")
+async def teller(call: Call, ctx: Context) -> int:
+    return ctx.conversation.turn
+
+
+def test_each_format_carries_text_and_tool_calls_whole_and_streamed() -> None:
+    reply: Reply = ["Hello", ToolCall("refund", {"order": "A"}), ToolCall("refund", {"order": "B"})]
+    with TestHost([asker], models={"openai": [reply] * 4, "anthropic": [reply] * 2}) as host:
+        for format, stream in itertools.product(["chat", "responses", "messages"], [False, True]):
+            assert host.run_to_end(host.submit(asker, Call(format=format, stream=stream))) == ["Hello", "A", "B"]
+        assert [body["model"] for body in host.model_requests("anthropic")] == ["m", "m"]
+
+        with pytest.raises(RunFailed, match="no reply left"):
+            host.run_to_end(host.submit(asker, Call(format="chat", stream=False)))
+
+
+def test_the_turns_of_a_key_are_one_conversation() -> None:
+    with TestHost([teller]) as host:
+        turns = [host.turn(teller, key, Call(format="", stream=False)) for key in ["a", "a", "b"]]
+        assert [host.run_to_end(turn) for turn in turns] == [1, 2, 1]

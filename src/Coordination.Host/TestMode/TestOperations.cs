@@ -1,0 +1,128 @@
+using System.Text.Json;
+using Coordination.Gateway;
+using Coordination.TestHost;
+using Coordination.Workers;
+
+namespace Coordination.Host.TestMode;
+
+/// <summary>What a program's test can do with its host.</summary>
+internal sealed class TestOperations(ProgramConnection program) : IAsyncDisposable
+{
+    private readonly ScriptedModels models = new();
+    private CoordinationTestHost? started;
+
+    public bool HasStopped { get; private set; }
+
+    private CoordinationTestHost Host => started ?? throw new InvalidOperationException("The first operation must be 'start'.");
+
+    public async Task<object?> ExecuteAsync(JsonElement message, CancellationToken cancellationToken)
+    {
+        switch (message.Text("op"))
+        {
+            case "submit":
+                return (await SubmitAsync(message, cancellationToken)).RunId;
+            case "runToEnd":
+                return (await Host.RunToEndAsync(new RunHandle<JsonElement>(RunOf(message)), cancellationToken)).Value;
+            case "questions":
+                await SettleAsync(cancellationToken);
+                return (await Host.Runs.GetTreeQuestionsAsync(RunOf(message), cancellationToken)).Select(open => new
+                {
+                    Id = open.QuestionId,
+                    Text = open.Question,
+                    open.Subject,
+                    open.Assignee,
+                });
+            case "emitted":
+                await SettleAsync(cancellationToken);
+                return Host.Emitted(message.Text("event"));
+            case "modelRequests":
+                await SettleAsync(cancellationToken);
+                return models.RequestsOf(message.Text("backend"));
+            default:
+                await ActAsync(message, cancellationToken);
+                return null;
+        }
+    }
+
+    /// <summary>Returns an error's message. That of a failed run also has the tracebacks of its agents.</summary>
+    public async Task<string> DescribeAsync(Exception error, CancellationToken cancellationToken)
+    {
+        var thrown = error is RunFailure failure ? await Host.ErrorsOfAsync(failure.Run, cancellationToken) : [];
+        string?[] parts = [error is ArgumentException invalid ? Text.Cause(invalid) : error.Message, .. thrown, models.Shortage];
+        return string.Join('\n', parts.SelectMany(part => part?.Split('\n') ?? []).Where(line => !IsOwnFrame(line)));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        // Only `stop` replays: without the program, a replay would never end.
+        if (started is not null)
+            await started.AbandonAsync();
+        models.Dispose();
+    }
+
+    /// <summary>The frames of .NET are the engine's, and would hide the program's.</summary>
+    private static bool IsOwnFrame(string line) =>
+        line.StartsWith("   at Coordination.", StringComparison.Ordinal)
+        || line.StartsWith("   at System.", StringComparison.Ordinal)
+        || line.StartsWith("   at Microsoft.", StringComparison.Ordinal)
+        || line.TrimStart().StartsWith("--- End of ", StringComparison.Ordinal);
+
+    private static Guid RunOf(JsonElement message) =>
+        Guid.TryParse(message.Text("runId"), out var id) ? id : throw JsonMembers.Invalid("runId", "a UUID");
+
+    private async Task ActAsync(JsonElement message, CancellationToken cancellationToken)
+    {
+        switch (message.Text("op"))
+        {
+            case "start" when started is null:
+                started = await StartAsync(message, cancellationToken);
+                break;
+            case "advance":
+                await Host.AdvanceAsync(message.Duration("ms") ?? TimeSpan.Zero, cancellationToken);
+                break;
+            case "answer":
+                await Host.AnswerAsync(RunOf(message), message.Text("question"), message.Value("answer"), cancellationToken);
+                break;
+            case "send":
+                await SettleAsync(cancellationToken);
+                await Host.Runs.SendAsync(RunOf(message), message.Text("name"), message.Member("payload"), id: null, cancellationToken);
+                await SettleAsync(cancellationToken);
+                break;
+            case "cancel":
+                await SettleAsync(cancellationToken);
+                await Host.Runs.CancelAsync(RunOf(message), "test", cancellationToken: cancellationToken);
+                await SettleAsync(cancellationToken);
+                break;
+            case "stop":
+                HasStopped = true;
+                await Host.DisposeAsync();
+                break;
+            case var unknown:
+                throw new InvalidOperationException($"The test mode cannot do '{Text.Bounded(unknown, 50)}' now.");
+        }
+    }
+
+    private Task<CoordinationTestHost> StartAsync(JsonElement message, CancellationToken cancellationToken)
+    {
+        var options = new TestHostOptions { ReplayEveryStep = message.Value("replay").ValueKind != JsonValueKind.False };
+        return CoordinationTestHost.StartAsync(
+            coordination => models.AddTo(coordination.Services, message.Value("models")).AddStrictChecks().AddRemoteAgents(program),
+            options with
+            {
+                Timeout = message.Duration("timeoutMs") ?? options.Timeout,
+            },
+            cancellationToken
+        );
+    }
+
+    private Task<RunHandle<JsonElement>> SubmitAsync(JsonElement message, CancellationToken cancellationToken)
+    {
+        var (contract, input) = (RemoteContracts.Named(message.Text("contract")), message.Value("input"));
+        Action<PlanBuilder>? plan = message.Duration("withinMs") is { } time ? builder => builder.Within(time) : null;
+        return message.TextOrNull("conversation") is { } key
+            ? Host.Runs.Conversation(contract, key, plan: plan).SendAsync(input, $"{Guid.NewGuid()}", options: null, cancellationToken)
+            : Host.Runs.SubmitAsync(contract, input, options: null, plan, cancellationToken);
+    }
+
+    private Task SettleAsync(CancellationToken cancellationToken) => Host.AdvanceAsync(TimeSpan.Zero, cancellationToken);
+}
