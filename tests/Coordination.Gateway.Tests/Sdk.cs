@@ -2,23 +2,32 @@ using Coordination.Testing;
 
 namespace Coordination.Gateway.Tests;
 
-/// <summary>An SDK under test. To add one, write its two programs like those in <c>programs/python</c>, and list it in <see cref="All"/>.</summary>
+/// <summary>An SDK under test. To add one, write its programs like those in <c>programs/python</c>, and list it in <see cref="All"/>.</summary>
 /// <param name="Name">Its folder in <c>sdks</c>.</param>
 /// <param name="Interpreter">The command that serves <c>interpreter.v1</c>, which executes random programs.</param>
 /// <param name="Agents">The command that serves the fixed agents <c>caller.v1</c> and <c>counter.v1</c>.</param>
-internal sealed record Sdk(string Name, string[] Interpreter, string[] Agents)
+/// <param name="Models">The command that serves <c>asker.v1</c>, <c>impatient.v1</c> and <c>talker.v1</c>, which use the providers' clients.</param>
+internal sealed record Sdk(string Name, string[] Interpreter, string[] Agents, string[] Models)
 {
-    private static readonly Sdk[] All = [new("python", Python("interpreter.py"), Python("agents.py"))];
+    private static readonly Sdk[] All = [new("python", Python("interpreter.py"), Python("agents.py"), Python("models.py"))];
+
+    /// <summary>For each agent framework, the command that serves <c>clerk.v1</c>.</summary>
+    public static Dictionary<string, string[]> Frameworks { get; } =
+        new()
+        {
+            ["python openai-agents"] = Python("frameworks/with_openai_agents.py"),
+            ["python langgraph"] = Python("frameworks/with_langgraph.py", "COORDINATION_PYTHON_LANGGRAPH", "python-langgraph"),
+        };
 
     public static TheoryData<string> Names => [.. All.Select(sdk => sdk.Name)];
 
     public static Sdk Named(string name) => All.Single(sdk => sdk.Name == name);
 
-    private static string[] Python(string program) =>
+    private static string[] Python(string program, string variable = "COORDINATION_PYTHON", string environment = "python") =>
         [
             "env",
             $"PYTHONPATH={Path.Combine(ManualBlock.Root, "sdks/python/src")}",
-            Environment.GetEnvironmentVariable("COORDINATION_PYTHON") ?? Path.Combine(ManualBlock.Root, "artifacts/python/bin/python"),
+            Environment.GetEnvironmentVariable(variable) ?? Path.Combine(ManualBlock.Root, "artifacts", environment, "bin/python"),
             "-B",
             Path.Combine(ManualBlock.Root, "tests/Coordination.Gateway.Tests/programs/python", program),
         ];

@@ -1,0 +1,61 @@
+using Coordination.Workers;
+
+namespace Coordination.Gateway.Tests.Models;
+
+public sealed class The_gateways_side_of_a_model_call
+{
+    /// <summary>A change of these hashes makes every resumed step ask its model again.</summary>
+    [Theory]
+    [InlineData(
+        "chat",
+        """{"model":"m","top_p":0.5,"tools":[{"type":"function","function":{"name":"f","parameters":{"type":"object"}}}],"messages":[{"role":"system","content":"s"},{"role":"assistant","tool_calls":[{"id":"c","function":{"name":"f","arguments":"{\"a\":1}"}}]},{"role":"tool","tool_call_id":"c","content":"r"}]}""",
+        "3c3f6df1100e9353"
+    )]
+    [InlineData(
+        "responses",
+        """{"model":"m","instructions":"s","max_output_tokens":9,"input":[{"type":"reasoning","summary":[]},{"type":"function_call","call_id":"c","name":"f","arguments":"{}"},{"type":"function_call_output","call_id":"c","output":"r"},{"type":"item_reference","id":"i"}]}""",
+        "821973438ffe1a9e"
+    )]
+    [InlineData(
+        "messages",
+        """{"model":"m","system":[{"type":"text","text":"s"}],"max_tokens":9,"messages":[{"role":"user","content":[{"type":"image","source":{"data":"AA=="}}]},{"role":"assistant","content":[{"type":"thinking","thinking":"t"},{"type":"tool_use","id":"c","name":"f","input":{"a":1}}]}]}""",
+        "b19a8201e14f64aa"
+    )]
+    public void Identifies_a_request_as_it_always_has(string format, string body, string hash) => HashOf(format, body).ShouldBe(hash);
+
+    [Fact]
+    public void Identifies_a_request_by_all_its_members_in_any_order()
+    {
+        var hash = HashOf("responses", """{"input":"Hi","novel":1}""");
+
+        HashOf("responses", """{ "novel": 1, "input": "Hi" }""").ShouldBe(hash);
+        HashOf("responses", """{"input":"Hi","novel":2}""").ShouldNotBe(hash);
+    }
+
+    [Theory]
+    [InlineData("[]", "JSON object")]
+    [InlineData("""{"background":true}""", "background")]
+    public void Refuses_a_request_that_it_cannot_journal(string body, string reason) =>
+        Should.Throw<ArgumentException>(() => new WireRequest(WireFormat.Responses, body)).Message.ShouldContain(reason);
+
+    [Theory]
+    [InlineData("LOCAL_KEY", "secret", "COORDINATION_MODEL_LOCAL_URL must be")]
+    [InlineData("LOCAL_URL", "https://ann:secret@models.invalid", "without a login")]
+    [InlineData("LOCAL_TOKEN", "secret", "COORDINATION_MODEL_LOCAL_TOKEN is no setting")]
+    [InlineData("OPENAI_FALLBACK", "local/small", "COORDINATION_MODEL_LOCAL_URL is not set")]
+    public void Names_an_invalid_setting_without_its_secret(string name, string value, string expected)
+    {
+        var variables = new Dictionary<string, string> { [$"COORDINATION_MODEL_{name}"] = value };
+
+        var message = Should.Throw<ArgumentException>(() => new ModelBackends(variables)).Message;
+
+        message.ShouldContain(expected);
+        message.ShouldNotContain("secret");
+    }
+
+    private static string HashOf(string format, string body)
+    {
+        var request = new WireRequest(WireFormat.Named(format), body);
+        return PromptHash.Hash(PromptHash.Whole(request.Messages(), request.Options()))[..16];
+    }
+}

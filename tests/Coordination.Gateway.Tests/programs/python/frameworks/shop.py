@@ -1,0 +1,26 @@
+"""The tools that the agent of every framework offers."""
+
+from itertools import count
+from typing import Any
+
+from coordination import Context, Model
+
+_calls = count(1)
+
+
+class Job(Model):
+    streams: bool
+
+
+async def look_up(order: int) -> dict[str, Any]:
+    """Look up an order."""
+    return {"order": order, "call": next(_calls)}
+
+
+async def refund(order: int, cents: int, idempotency_key: str) -> dict[str, Any]:
+    """Refund an order."""
+    return {"paid": cents, "call": next(_calls), "hasKey": bool(idempotency_key)}
+
+
+def tools(ctx: Context) -> list[Any]:
+    return [ctx.tool(look_up, "pure"), ctx.tool(refund, "keyed", scope=["order"], approval=lambda cents: cents > 500)]

@@ -1,0 +1,18 @@
+"""An agent of LangGraph."""
+
+import shop
+from langchain_core.tools import tool
+from langchain_openai import ChatOpenAI
+from langgraph.prebuilt import create_react_agent
+
+from coordination import Context, agent, serve
+
+
+@agent("clerk.v1", keep_prompts=True)
+async def clerk(job: shop.Job, ctx: Context) -> str:
+    model = ChatOpenAI(model="first", streaming=job.streams, **ctx.model("main", client="langchain_openai"))
+    graph = create_react_agent(model, [tool(one) for one in shop.tools(ctx)], prompt="Be fair.")
+    return str((await graph.ainvoke({"messages": [("user", "Refund me.")]}))["messages"][-1].content)
+
+
+serve([clerk])

@@ -1,0 +1,25 @@
+"""An agent of the OpenAI Agents SDK."""
+
+import agents
+import shop
+from openai import AsyncOpenAI
+
+from coordination import Context, agent, serve
+
+agents.set_tracing_disabled(True)
+
+
+@agent("clerk.v1", keep_prompts=True)
+async def clerk(job: shop.Job, ctx: Context) -> str:
+    model = agents.OpenAIResponsesModel("first", AsyncOpenAI(**ctx.model("main")))
+    tools: list[agents.Tool] = [agents.function_tool(tool) for tool in shop.tools(ctx)]
+    inner = agents.Agent(name="clerk", instructions="Be fair.", model=model, tools=tools)
+    if not job.streams:
+        return str((await agents.Runner.run(inner, "Refund me.")).final_output)
+    run = agents.Runner.run_streamed(inner, "Refund me.")
+    async for _ in run.stream_events():
+        pass
+    return str(run.final_output)
+
+
+serve([clerk])
