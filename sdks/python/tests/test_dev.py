@@ -1,7 +1,9 @@
 """`coordination dev` as a user runs it: in an empty folder, with a program that is killed and edited."""
 
+import contextlib
 import os
 import signal
+import sqlite3
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
@@ -36,6 +38,7 @@ async def support(ticket: Ticket, ctx: Context) -> str:
 
 @agent("echo.v1")
 async def echo(ticket: Ticket, ctx: Context) -> str:
+    ctx.emit("Shop:Echoed", ticket)
     return ticket.text
 
 serve([echo, support])
@@ -97,6 +100,8 @@ def test_it_serves_runs_and_turns_and_an_edit_holds_a_waiting_step(
     answer = dev.line("runs answer").replace("JSON", "true").split()[1:]
     dev.process.terminate()
     assert dev.process.wait(30) == 0
+    with contextlib.closing(sqlite3.connect(tmp_path / ".coordination" / "dev.db")) as database:
+        assert database.execute("SELECT last_error FROM outbox WHERE last_error IS NOT NULL").fetchall() == []
 
     (tmp_path / "agent.py").write_text(PROGRAM.replace("100", "200").replace("text: str", "text: str\n    more: int"))
     dev = start()

@@ -79,15 +79,11 @@ internal static class DomainEvents
     /// <exception cref="UndeliverableException">The bus has not started, or the type's assembly is not loaded.</exception>
     public static Task PublishAsync(IBusControl bus, OutgoingMessage message, CancellationToken cancellationToken)
     {
-        var name = message.MessageType[UrnPrefix.Length..].Replace(':', '.');
-        var type = AppDomain
-            .CurrentDomain.GetAssemblies()
-            .Select(assembly => assembly.GetType(name))
-            .FirstOrDefault(found => found is not null);
+        var type = LoadedTypeOf(message);
         if (type is null || bus.CheckHealth().Status != BusHealthStatus.Healthy)
         {
             throw new UndeliverableException(
-                type is null ? $"This process has not loaded the type {name}." : "The application's bus is not ready."
+                type is null ? $"This process has not loaded the type {NameOf(message)}." : "The application's bus is not ready."
             );
         }
 
@@ -102,6 +98,15 @@ internal static class DomainEvents
         });
         return bus.Publish(Read(body.Message, type), type, pipe, cancellationToken);
     }
+
+    /// <summary>Returns null if no loaded assembly has the event's type, as for the event of an agent in another language.</summary>
+    public static Type? LoadedTypeOf(OutgoingMessage message) =>
+        AppDomain
+            .CurrentDomain.GetAssemblies()
+            .Select(assembly => assembly.GetType(NameOf(message)))
+            .FirstOrDefault(found => found is not null);
+
+    private static string NameOf(OutgoingMessage message) => message.MessageType[UrnPrefix.Length..].Replace(':', '.');
 
     private sealed record Body(
         Guid MessageId,

@@ -180,7 +180,8 @@ internal sealed partial class TransportSender(
             NoApplicationBus(logger, message.MessageType);
         }
 
-        return services.GetService<IBusControl>() is { } shared
+        // Adding a consumer loads its event's type.
+        return services.GetService<IBusControl>() is { } shared && DomainEvents.LoadedTypeOf(message) is not null
             ? DomainEvents.PublishAsync(shared, message, cancellationToken)
             : Task.CompletedTask;
     }
