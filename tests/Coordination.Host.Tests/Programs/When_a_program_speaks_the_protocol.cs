@@ -107,6 +107,30 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
         ((string?)effect["tool"], (int?)effect["arguments"]!["cents"], (string?)effect["result"]).ShouldBe(("pay", 5, "paid"));
     }
 
+    [Fact(Timeout = 30_000)]
+    public async Task A_step_changes_its_record_and_a_failed_run_compensates_it()
+    {
+        await StartAsync();
+        var first = ScriptOf(
+            """{"op":"record","name":"cart"}""",
+            """{"op":"set","name":"cart","value":{"items":1}}""",
+            """{"op":"record","name":"cart"}"""
+        );
+        var second = ScriptOf("""{"op":"return","error":{"kind":"permanent","message":"Sold out."}}""");
+        var plan = Plan.Named("order")
+            .Step("a", "script", first)
+            .Records("cart")
+            .UndoneBy("script")
+            .Step("b", "script", second, after: ["a"])
+            .Build();
+
+        await host.RunToEndAsync(await host.Runs.SubmitAsync(plan, cancellationToken: Token), Token);
+        await host.AdvanceAsync(TimeSpan.FromMinutes(1), Token);
+
+        var output = Messages("start").First(start => (string?)start["method"] == "compensate")["output"]!;
+        output.ToJsonString().ShouldBe("""[null,{"items":1}]""");
+    }
+
     [Theory(Timeout = 30_000)]
     [InlineData("""{"op":"teleport"}""", "does not know the request 'teleport'")]
     [InlineData("""{"op":"emit","event":"Paid","message":{}}""", "Namespace:Type")]
@@ -165,12 +189,18 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
 
     private IEnumerable<JsonNode> Messages(string type) => program.Received.Where(message => (string?)message["type"] == type);
 
-    private async Task<Guid> SubmitAsync(params string[] requests)
+    private static JsonElement ScriptOf(params string[] requests) => JsonElement.Parse($$"""{"script":[{{string.Join(',', requests)}}]}""");
+
+    private async Task StartAsync()
     {
         connection = await program.ConnectAsync();
         host = await CoordinationTestHost.StartAsync(builder => builder.Services.AddRemoteAgents(connection), cancellationToken: Token);
-        var input = JsonElement.Parse($$"""{"script":[{{string.Join(',', requests)}}]}""");
-        return (await host.Runs.SubmitAsync(Script, input, cancellationToken: Token)).RunId;
+    }
+
+    private async Task<Guid> SubmitAsync(params string[] requests)
+    {
+        await StartAsync();
+        return (await host.Runs.SubmitAsync(Script, ScriptOf(requests), cancellationToken: Token)).RunId;
     }
 
     private async Task<string> OutputAsync(Guid runId)
