@@ -46,6 +46,12 @@ internal sealed class RemoteRequest(RemoteScope scope, JsonElement json, Cancell
             return Task.FromException<JsonElement>(ProgramErrors.NotStarted());
         }
 
+        // The function's own requests are invisible here. Without this, a suspension inside it would count as proof that it has not acted.
+        if (key is not null && Context.Session.Find(key)?.Class is EffectClass.Keyed or EffectClass.Probed or EffectClass.Irreversible)
+        {
+            EffectScope.Current?.Sent(HttpMethod.Post);
+        }
+
         var call = more ?? [];
         (call["type"], call["of"], call["request"], call["function"], call["key"]) = ("call", scope.Id, Id, function, key);
         call["notAfter"] = (TimeProvider.System.GetUtcNow() + TimeToStart())?.ToUnixTimeMilliseconds();

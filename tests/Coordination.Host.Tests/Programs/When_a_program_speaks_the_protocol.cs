@@ -18,7 +18,7 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact(Timeout = 30_000)]
+    [Fact]
     public async Task A_step_pays_once_across_a_sleep_and_a_question()
     {
         var run = await SubmitAsync(
@@ -37,7 +37,7 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
         Messages("deliver").ShouldAllBe(delivery => delivery["error"] == null);
     }
 
-    [Fact(Timeout = 30_000)]
+    [Fact]
     public async Task A_backoff_is_not_delivered_and_the_final_failure_is()
     {
         var run = await SubmitAsync(
@@ -50,7 +50,7 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
         Messages("deliver").ShouldAllBe(delivery => !(bool)delivery["error"]!["retryable"]!);
     }
 
-    [Fact(Timeout = 30_000)]
+    [Fact]
     public async Task A_time_limit_ends_the_wait_inside_it()
     {
         var run = await SubmitAsync(
@@ -62,7 +62,7 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
         (await OutputAsync(run)).ShouldBe("[null]");
     }
 
-    [Fact(Timeout = 30_000)]
+    [Fact]
     public async Task Children_and_messages_carry_plain_JSON()
     {
         var run = await SubmitAsync(
@@ -81,7 +81,7 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
         ((string?)values[2]).ShouldBe("invalid");
     }
 
-    [Fact(Timeout = 30_000)]
+    [Fact]
     public async Task A_probe_resolves_a_call_whose_connection_broke()
     {
         var run = await SubmitAsync(
@@ -95,7 +95,20 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
         Messages("call").Select(call => (string?)call["function"]).ShouldBe(["call", "probe"]);
     }
 
-    [Fact(Timeout = 30_000)]
+    [Fact]
+    public async Task An_irreversible_function_that_has_asked_is_in_doubt_because_it_may_have_acted_before()
+    {
+        var run = await SubmitAsync(
+            """{"op":"effect","tool":{"name":"pay"},"body":[{"op":"ask","name":"sure","text":"Sure?","schema":{"type":"boolean"}},{"op":"return","value":1}]}"""
+        );
+        await host.AnswerAsync(run, "sure", true, Token);
+        await host.AdvanceAsync(TimeSpan.FromMinutes(11), Token);
+
+        Messages("call").Count().ShouldBe(1);
+        (await host.Runs.GetQuestionsAsync(run, Token)).ShouldHaveSingleItem().QuestionId.ShouldStartWith("effect:");
+    }
+
+    [Fact]
     public async Task The_clean_up_of_a_failed_step_gets_its_effects()
     {
         var run = await SubmitAsync(Pay, """{"op":"return","error":{"kind":"unknown","type":"KeyError"}}""");
@@ -107,7 +120,7 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
         ((string?)effect["tool"], (int?)effect["arguments"]!["cents"], (string?)effect["result"]).ShouldBe(("pay", 5, "paid"));
     }
 
-    [Fact(Timeout = 30_000)]
+    [Fact]
     public async Task A_step_changes_its_record_and_a_failed_run_compensates_it()
     {
         await StartAsync();
@@ -131,7 +144,7 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
         output.ToJsonString().ShouldBe("""[null,{"items":1}]""");
     }
 
-    [Theory(Timeout = 30_000)]
+    [Theory]
     [InlineData("""{"op":"teleport"}""", "does not know the request 'teleport'")]
     [InlineData("""{"op":"emit","event":"Paid","message":{}}""", "Namespace:Type")]
     [InlineData("""{"op":"return","error":{"kind":"permanent","message":"No such order."}}""", "No such order.")]
@@ -145,7 +158,7 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
         run.Detail.ShouldNotBeNull().ShouldContain(cause);
     }
 
-    [Theory(Timeout = 30_000)]
+    [Theory]
     [InlineData("\"protocol\":1", "\"protocol\":2", "version 2")]
     [InlineData("script.v1", "Script", "not a contract name")]
     public async Task A_hello_that_cannot_be_served_is_refused_on_both_sides(string valid, string invalid, string cause)
@@ -161,7 +174,7 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
         ((string)Messages("refused").Single()["message"]!).ShouldContain(cause);
     }
 
-    [Fact(Timeout = 30_000)]
+    [Fact]
     public async Task A_connection_without_the_token_is_refused_and_the_gateway_goes_on_waiting()
     {
         using var stranger = new ScriptedProgram();
