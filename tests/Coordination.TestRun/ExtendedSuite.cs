@@ -88,7 +88,7 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
         new(
             "models",
             "a real llama.cpp server with a random-weight model: costs, a full context, killed servers and workers",
-            [Marked("Models", "needs=model-server"), Marked("TicketTriage", "needs=model-server")]
+            [Marked("Models", "needs=model-server"), Marked("TicketTriage", "needs=model-server"), Marked("Host", "needs=model-server")]
         ),
         new(
             "sdks",

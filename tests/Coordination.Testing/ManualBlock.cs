@@ -18,6 +18,9 @@ public sealed partial record ManualBlock(string Page, int Line, string Mark, str
     /// <summary>The same, each after a <c>$</c> and with what it prints.</summary>
     public const string LongSession = "console compose";
 
+    /// <summary>Commands of an SDK's guide: <c>./test.sh --full models</c> runs them.</summary>
+    public const string SdkCommands = "sh sdk";
+
     /// <summary>Commands about things that only the reader's site has. Nothing runs them.</summary>
     public const string YourCommands = "sh yours";
 

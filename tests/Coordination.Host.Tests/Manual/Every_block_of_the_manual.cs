@@ -14,6 +14,7 @@ public sealed partial class Every_block_of_the_manual
         ManualBlock.Commands,
         ManualBlock.LongCommands,
         ManualBlock.LongSession,
+        ManualBlock.SdkCommands,
         ManualBlock.YourCommands,
     ];
 
@@ -64,6 +65,18 @@ public sealed partial class Every_block_of_the_manual
         ManualBlock
             .All.Where(block => block.Mark is ManualBlock.LongCommands or ManualBlock.LongSession)
             .Where(block => !tests.Contains($"new PageInHand(\"{block.Page}\")", StringComparison.Ordinal))
+            .Select(block => $"{block.Place} is typed by no test")
+            .ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void For_an_SDK_is_typed_by_a_test_of_its_guide()
+    {
+        var folder = Path.Combine(ManualBlock.Root, "tests/Coordination.Host.Tests/Manual");
+        var tests = string.Concat(Directory.EnumerateFiles(folder, "The_guide_to_*.cs").Select(File.ReadAllText));
+
+        ManualBlock
+            .All.Where(block => block.Mark == ManualBlock.SdkCommands && !tests.Contains($"\"{block.Page}\"", StringComparison.Ordinal))
             .Select(block => $"{block.Place} is typed by no test")
             .ShouldBeEmpty();
     }

@@ -6,7 +6,7 @@ using RabbitMQ.Client;
 
 namespace Coordination.Host.Tests.Manual;
 
-/// <summary>The program of docs/guides/python.md on a real broker, with a <c>work</c> function that returns as many characters as it is asked for.</summary>
+/// <summary>The program of docs/guides/other-languages.md on a real broker, with a <c>work</c> function that returns as many characters as it is asked for.</summary>
 [Trait("needs", "servers")]
 public sealed class The_Python_agent : IAsyncLifetime
 {
@@ -30,7 +30,7 @@ public sealed class The_Python_agent : IAsyncLifetime
             await channel.QueueBindAsync(name, name, "", cancellationToken: Cancel);
         }
         var program = ManualBlock
-            .Of("docs/guides/python.md")
+            .Of("docs/guides/other-languages.md")
             .Single(block => block.FileName == "agent.py")
             .Text.Replace("""{"sum": sum(numbers)}""", "'x' * sum(numbers)", StringComparison.Ordinal);
         // The system's python3 has the system's pika.
