@@ -1,16 +1,19 @@
 """Writes the requests for effects and reads."""
 
 from collections.abc import Awaitable, Callable
-from typing import Any
+from inspect import isawaitable
+from typing import Any, get_args
 
 from ._json import Json, JsonObject, dump, members, milliseconds
-from ._scope import Function
+from ._scope import Function, mistake
 from .effects import EffectClass, EffectOptions, Happened, Probe
 
 
 def tool_members(name: str, effect_class: EffectClass, options: EffectOptions) -> JsonObject:
     if unknown := options.keys() - EffectOptions.__annotations__.keys():
         raise TypeError(f"An effect has no option {min(unknown)!r}.")
+    if effect_class not in get_args(EffectClass):
+        raise mistake(f"The class of the effect {name!r} must be one of {', '.join(get_args(EffectClass))}.")
     scope = options.get("scope")
     if isinstance(scope, str):
         raise TypeError(f"The scope is a list of the arguments' names: write scope=[{scope!r}].")
@@ -36,9 +39,20 @@ def arguments(args: object) -> JsonObject | None:
     return written if written is None or isinstance(written, dict) else {"value": written}
 
 
+def require_function(function: object) -> None:
+    if not callable(function):
+        raise mistake("An effect or a read takes a function, not the result of a call. Use a lambda.")
+
+
 def calling(function: Callable[[str], Awaitable[object]]) -> Function:
+    """A function that is synchronous may have acted, so its result counts."""
+    require_function(function)
+
     async def call(message: JsonObject) -> Json:
-        return dump(await function(message.get("key") or ""))
+        result: object = function(message.get("key") or "")
+        while isawaitable(result):
+            result = await result
+        return dump(result)
 
     return call
 

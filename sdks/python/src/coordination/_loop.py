@@ -6,7 +6,7 @@ from collections.abc import Callable
 from contextvars import Context, copy_context
 from typing import Any, TypeVar, TypeVarTuple
 
-from ._scope import FROM_THREAD, SCOPE, Scope
+from ._scope import FROM_THREAD, SCOPE, TIME_LIMITS, Scope, running_time_limits
 
 T = TypeVar("T")
 Args = TypeVarTuple("Args")
@@ -33,6 +33,15 @@ class TurnLoop(asyncio.SelectorEventLoop):
                 context = copy_context()
                 context.run(FROM_THREAD.set, True)
         return super().call_soon_threadsafe(callback, *args, context=context)
+
+    def call_at(
+        self, when: float, callback: Callable[[*Args], object], *args: *Args, context: Context | None = None
+    ) -> asyncio.TimerHandle:
+        timer = super().call_at(when, callback, *args, context=context)
+        # Only its callback's name shows that a timer is a time limit.
+        if _scope_of(context) and getattr(callback, "__name__", "") in ("_on_timeout", "_release_waiter"):
+            TIME_LIMITS.set((*running_time_limits(), timer))
+        return timer
 
     def create_task(self, coro: Any, **options: Any) -> asyncio.Task[Any]:
         task: asyncio.Task[Any] = super().create_task(coro, **options)

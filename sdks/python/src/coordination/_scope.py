@@ -10,7 +10,7 @@ from typing import Any, TypeAlias
 from . import _failures
 from ._json import Json, JsonObject, encode
 from ._turn import Activity
-from .errors import CoordinationError
+from .errors import CoordinationError, PermanentFailure
 
 Function: TypeAlias = Callable[[JsonObject], Awaitable[Json]]
 """Gets the gateway's `call` message, and runs in the scope of that call."""
@@ -20,6 +20,9 @@ AFTER: ContextVar[int] = ContextVar("coordination.after", default=0)
 """The id of the flow's previous request. Stored histories depend on it."""
 
 FROM_THREAD: ContextVar[bool] = ContextVar("coordination.from_thread", default=False)
+
+TIME_LIMITS: ContextVar[tuple[asyncio.TimerHandle, ...]] = ContextVar("coordination.time_limits", default=())
+"""The timers of the enclosing `asyncio.timeout` and `wait_for`, which a suspension would lose."""
 
 _MOST_REQUEST_BYTES = 48 * 1024 * 1024
 _NULLABLE = {"value", "args", "input", "payload"}
@@ -34,6 +37,17 @@ def current_scope() -> "Scope":
     if scope.thread != threading.get_ident() or FROM_THREAD.get():
         raise CoordinationError("A thread has used the context. Make the function that uses it an `async def`.")
     return scope
+
+
+def mistake(message: str) -> Exception:
+    """Return the error for a misuse. An effect's function may have acted, so its failure is not certain."""
+    scope = SCOPE.get()
+    return PermanentFailure(message) if scope is None or scope.is_step else CoordinationError(message)
+
+
+def running_time_limits() -> tuple[asyncio.TimerHandle, ...]:
+    now = asyncio.get_running_loop().time()
+    return tuple(timer for timer in TIME_LIMITS.get() if not timer.cancelled() and timer.when() > now)
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,6 +85,7 @@ class Scope:
         self.activity = Activity(self._flush)
         self.pending: dict[int, Pending] = {}
         self.tasks: set[asyncio.Task[Any]] = set()
+        self.unawaited: dict[object, str] = {}
         self.closed = False
         self._write = write
         self._batch: list[bytes] = []
@@ -111,6 +126,11 @@ class Scope:
         advances: bool = True,
     ) -> Pending:
         """Make a request without waiting for its result."""
+        is_wait = op in ("ask", "sleep", "child") or (op == "receive" and members.get("timeoutMs"))
+        if is_wait and running_time_limits():
+            raise mistake(
+                f"ctx.{op} can suspend the step, which ends `asyncio.timeout` and `wait_for`. Use `ctx.timeout`."
+            )
         future = asyncio.get_running_loop().create_future()
         pending = Pending(self, self._post(op, members), future, functions or {}, on_part, advances)
         if self.closed:
@@ -162,7 +182,11 @@ class Scope:
 
     def _return(self, main: asyncio.Task[Json]) -> None:
         try:
-            self.notify("return", value=main.result())
+            value = main.result()
+            # A call's function may have acted, so it must not report a certain failure.
+            if self.unawaited and self.is_step:
+                raise PermanentFailure(next(iter(self.unawaited.values())))
+            self.notify("return", value=value)
         except BaseException as error:
             self.notify("return", error=_failures.to_wire(error))
 

@@ -52,7 +52,10 @@ class Agent(Generic[In, Out]):
         return f"<Agent {self.contract.name}>"
 
     def compensate(self, function: Compensation[In, Out]) -> Compensation[In, Out]:
-        """Declare the function that undoes a completed step when its run fails. It gets the input and the output."""
+        """Declare the function that undoes a completed step when its run fails. It gets the input and the output.
+
+        It runs only for a plan's step that has a compensation, and never for `ctx.child`.
+        """
         self._compensation = function
         return function
 

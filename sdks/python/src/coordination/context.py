@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack, overload
 from uuid import UUID
 
 from . import _effects, _models, _timeout, _tools
+from ._awaits import must_await
 from ._json import Duration, JsonObject, dump, load, members, milliseconds, return_type, schema_of
 from ._scope import AFTER, current_scope
 from .contracts import Contract
@@ -40,6 +41,7 @@ class BudgetLeft:
     tokens: int | None
 
 
+@must_await("effect", "read", "ask", "child", "send", "receive", "sleep")
 class Context:
     """One execution of a step. What it returns is recorded, and a replay gets the same values in the same order.
 
@@ -169,7 +171,8 @@ class Context:
             options: See `EffectOptions`.
 
         Raises:
-            EffectFailure: The call has failed.
+            EffectFailure: The call has failed. An exception other than `PermanentFailure`, `TransientFailure` or an
+                HTTP error leaves its outcome unknown, and a person resolves that unless the class can.
         """
         request = {"tool": _effects.tool_members(name, effect_class, options), "args": _effects.arguments(args)}
         flags = {"probe": probe is not None or None, "decision": decision or None}
@@ -207,6 +210,7 @@ class Context:
         **options: Unpack[EffectOptions],
     ) -> Any:
         """Read something outside, and record it. The arguments mean the same as those of `effect`."""
+        _effects.require_function(function)
         request = {"tool": _effects.tool_members(name, "pure", options), "args": _effects.arguments(args)}
         functions = {"call": _effects.calling(lambda _: function())}
         result = await current_scope().open("read", request, functions=functions).result()
