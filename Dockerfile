@@ -34,6 +34,7 @@ COPY src/Coordination.Api/*.csproj src/Coordination.Api/packages.lock.json src/C
 COPY src/Coordination.Mcp.Server/*.csproj src/Coordination.Mcp.Server/packages.lock.json src/Coordination.Mcp.Server/
 COPY src/Coordination.Gateway/*.csproj src/Coordination.Gateway/packages.lock.json src/Coordination.Gateway/
 COPY src/Coordination.Telemetry/*.csproj src/Coordination.Telemetry/packages.lock.json src/Coordination.Telemetry/
+COPY src/Coordination.TestHost/*.csproj src/Coordination.TestHost/packages.lock.json src/Coordination.TestHost/
 COPY src/Coordination.Host/*.csproj src/Coordination.Host/packages.lock.json src/Coordination.Host/
 COPY samples/Directory.Build.targets samples/
 COPY samples/TicketTriage/*.csproj samples/TicketTriage/packages.lock.json samples/TicketTriage/

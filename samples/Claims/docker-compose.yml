@@ -129,7 +129,7 @@ services:
 
   rabbitmq:
     extends: { file: ../../docker-compose.yml, service: rabbitmq }
-    image: rabbitmq:${COORDINATION_RABBITMQ:-4.4}-management
+    image: rabbitmq:${COORDINATION_RABBITMQ:-4.2}-management
 
   # Generates the passwords at the first start, and gives each container its own.
   secrets:

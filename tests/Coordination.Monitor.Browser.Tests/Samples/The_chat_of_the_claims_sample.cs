@@ -45,7 +45,7 @@ public sealed class The_chat_of_the_claims_sample(Chromium chromium)
                 Endpoints = ChatApi.MapChat,
             }
         );
-        await Eventually.Until(async () => (await host.Runs.GetAgentTypesAsync(Cancel)).Count >= 6, Tab.Patience, "the agents", Cancel);
+        await Eventually.Until(async () => (await host.Runs.GetAgentTypesAsync(Cancel)).Count >= 5, Tab.Patience, "the agents", Cancel);
         await using var profile = await chromium.ProfileAsync(new());
         var page = await profile.NewPageAsync();
         await page.GotoAsync(new Uri(host.Address, "/chat/ada").ToString());

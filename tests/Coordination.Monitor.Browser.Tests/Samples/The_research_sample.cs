@@ -67,7 +67,7 @@ public sealed class The_research_sample(Chromium chromium) : IAsyncDisposable
         await Expect(texts).ToHaveCountAsync(shown.Length);
         (await texts.AllTextContentsAsync()).ShouldBe(shown, ignoreOrder: true);
         // The outline, two findings, the interrupted draft and two whole ones.
-        provider.Requests.Count(request => request.ResponseSchemaName != "Review").ShouldBe(6);
+        provider.Requests.Count(request => request.ResponseSchemaName is not ("Review" or "Readiness")).ShouldBe(6);
     }
 
     [Fact]
