@@ -42,7 +42,9 @@ public sealed class Any_conversation
             var alone = await HoldAsync(conversation, wire, way, context: null, restarts: null);
             foreach (var restarts in new[] { null, new Random(SeedOf(way, seed)) })
             {
-                var journaled = await HoldAsync(conversation, wire, way, new TestAgentContext(), restarts);
+                // The SDK sends tools and a response format together. By default, Ask<T> deliberately does not.
+                var context = new TestAgentContext { ResponseFormatWithTools = true };
+                var journaled = await HoldAsync(conversation, wire, way, context, restarts);
 
                 var which = $"seed {seed}, {journaled.Attempts} attempts";
                 journaled.Requests.ShouldBe(alone.Requests, which);

@@ -63,7 +63,7 @@ public abstract class When_a_transcript_is_read
         // The released route still returns whole prompts.
         var contents = await ReadAsync<StepContents>(host, $"runs/{run}/steps/first/contents");
         var last = contents.Calls[^2].Asked!.Value;
-        last.EnumerateObject().Select(member => member.Name).ShouldBe(["model", "provider", "endpoint", "prompt"]);
+        last.EnumerateObject().Select(member => member.Name).ShouldBe(["model", "provider", "endpoint", "typedAnswers", "prompt"]);
         last.GetProperty("prompt").GetProperty("messages").GetArrayLength().ShouldBe(format == WireFormat.OpenAIResponses ? 1 : 37);
 
         var below = (await ReadAsync<Descendants>(host, $"runs/{run}/descendants")).Rows;
