@@ -18,6 +18,18 @@ internal static class CurrentStep
     /// <inheritdoc cref="StepCaller.FlushAsync"/>
     public static Task FlushAsync() => Value?.FlushAsync() ?? Task.CompletedTask;
 
+    /// <summary>
+    /// Keeps an agent from falling back after a refused submission, because a replay would submit again and so do the work twice. An enclosing effect
+    /// records its own outcome.
+    /// </summary>
+    public static void Refused(Exception refusal)
+    {
+        if (Value is { } step && step.CurrentEffect() is null)
+        {
+            step.EndAttempt?.Invoke(refusal);
+        }
+    }
+
     /// <summary>Returns a new id, which a replay gets again if the step has a history.</summary>
     public static Guid NewId() => Value?.History?.NewId() ?? Guid.CreateVersion7();
 
@@ -65,6 +77,9 @@ internal sealed record StepCaller(Guid RunId, string StepId, string AgentType, E
 
     /// <summary>Reports a problem that a correct program can also cause. Null without a journal.</summary>
     public Action<string>? WarnOrRefuse { get; init; }
+
+    /// <summary>Ends the attempt with a refusal that the journal does not record, even if the agent catches it. Null without a journal.</summary>
+    public Action<Exception>? EndAttempt { get; init; }
 
     /// <summary>Null for a step without a history.</summary>
     public IStepCommands? History { get; init; }

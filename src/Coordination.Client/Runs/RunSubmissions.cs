@@ -42,6 +42,7 @@ internal sealed class RunSubmissions(
         catch (AdmissionException refusal)
         {
             await admission.RecordAsync(refusal, cancellationToken);
+            CurrentStep.Refused(refusal);
             throw;
         }
         catch (Exception error) when (RunReservation.IsTaken(error))
@@ -137,6 +138,7 @@ internal sealed class RunSubmissions(
             if (await admission.TakeAsync(transaction.QueryAsync, request, bounds, mayLock: false, cancellationToken) is { } refusal)
             {
                 AdmissionMetrics.Shared.Refused(refusal);
+                CurrentStep.Refused(refusal);
                 throw refusal;
             }
 
@@ -172,11 +174,13 @@ internal sealed class RunSubmissions(
         catch (AdmissionException refusal) when (within is null)
         {
             await admission.RecordAsync(refusal, cancellationToken);
+            CurrentStep.Refused(refusal);
             throw;
         }
         catch (AdmissionException refusal)
         {
             AdmissionMetrics.Shared.Refused(refusal);
+            CurrentStep.Refused(refusal);
             throw;
         }
     }

@@ -59,6 +59,7 @@ internal sealed class StepExecutor(
                     FlushAsync = () => effects?.FlushAsync() ?? Task.CompletedTask,
                     MessageId = effects is null ? null : effects.MessageId,
                     WarnOrRefuse = effects is null ? null : effects.WarnOrRefuse,
+                    EndAttempt = effects is null ? null : refusal => effects.Suspension.Raise(refusal),
                 };
         var context = new StepContext(progress)
         {

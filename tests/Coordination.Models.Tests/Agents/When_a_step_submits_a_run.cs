@@ -21,4 +21,35 @@ public sealed class When_a_step_submits_a_run
 
         (await app.OutputAsync(run)).ShouldBe("recorded");
     }
+
+    [Fact]
+    public async Task An_admission_limit_ends_its_attempt_although_it_catches_the_refusal_and_falls_back()
+    {
+        await using var app = await Embedded.StartAsync();
+        var (shop, refused) = (new Shop(), new TaskCompletionSource());
+        await app.Get<AdmissionClient>().SetAsync(AdmissionScope.Caller, "desk", "ada", runs: 1);
+        var blocker = await app.Runs.SubmitAsync(
+            Embedded.PlanOf(app.Define(context => context.AskPersonAsync<string>("end", new("End?")))),
+            new SubmitOptions { Requester = "desk" }
+        );
+        var refund = Embedded.PlanOf(app.Define(context => shop.PayAsync(context, 7)));
+
+        var run = await app.SubmitAsync(async context =>
+        {
+            try
+            {
+                return $"{await app.Runs.SubmitAsync(refund, new SubmitOptions { RunId = context.NewId(), Requester = "desk", Detached = true })}";
+            }
+            catch (AdmissionException)
+            {
+                refused.TrySetResult();
+                return await shop.PayAsync(context, 8);
+            }
+        });
+        await refused.Task.WaitAsync(TimeSpan.FromSeconds(10));
+        await app.AnswerAsync(blocker, "yes");
+
+        await app.OutputAsync(Guid.Parse(await app.OutputAsync(run)));
+        shop.Refunds.ShouldBe([7]);
+    }
 }
