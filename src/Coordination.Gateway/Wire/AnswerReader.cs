@@ -18,6 +18,7 @@ internal sealed class AnswerReader(WireFormat format)
     private string? model;
     private string? tier;
     private int searches;
+    private bool hasHostedTool;
 
     /// <summary>Null until the provider has ended the answer without an error.</summary>
     public ChatFinishReason? Finish { get; private set; }
@@ -137,6 +138,10 @@ internal sealed class AnswerReader(WireFormat format)
         model = answer.At("model").AsString() is { Length: > 0 } named ? named : model;
         tier = answer.At("service_tier").AsString() ?? tier;
         searches = Math.Max(searches, answer.At("output").AsItems().Count(item => item.At("type").AsString() == "web_search_call"));
+        hasHostedTool |= answer
+            .At("output")
+            .AsItems()
+            .Any(item => item.At("type").AsString() is "code_interpreter_call" or "image_generation_call" or "file_search_call");
         Finish ??= FinishOf(
             ChoiceOf(answer).At("finish_reason").AsString()
                 ?? answer.At("stop_reason").AsString()
@@ -172,6 +177,11 @@ internal sealed class AnswerReader(WireFormat format)
             ReasoningTokenCount = NumberIn(usage, $"{output}_details", "reasoning_tokens"),
             AdditionalCounts = new() { ["WebSearchRequests"] = NumberIn(usage, "server_tool_use", "web_search_requests") ?? searches },
         };
+        if (hasHostedTool)
+        {
+            details.AdditionalCounts[ProviderUsage.HostedTools] = 1;
+        }
+
         return [new UsageContent(details)];
     }
 }

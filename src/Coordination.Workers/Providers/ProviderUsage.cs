@@ -7,6 +7,9 @@ namespace Coordination.Workers;
 /// <summary>Reads what a provider bills for an answer, from the SDK's usage and from what its adapter leaves in the raw response.</summary>
 internal static class ProviderUsage
 {
+    /// <summary>The additional count by which a client without typed contents reports a provider's tool that is billed apart.</summary>
+    public const string HostedTools = "HostedTools";
+
     /// <summary>Where OpenAI's two formats, Anthropic and gateways in front of it report tokens written to the cache.</summary>
     private static readonly string[][] CacheWrites =
     [
@@ -125,6 +128,7 @@ internal static class ProviderUsage
     private static bool HasSurcharge(UsageDetails usage, JsonNode? json) =>
         usage.AdditionalCounts?.Any(count => count.Value > 0 && count.Key.Contains("Audio", StringComparison.Ordinal)) is true
         || NumberIn(json, "prompt_tokens_details", "audio_tokens") > 0
+        || Count(usage, HostedTools) > 0
         || NumberIn(json, "num_search_queries") > 0
         || In(json, "iterations") is JsonArray { Count: > 1 }
         || TextIn(json, "speed") == "fast"
