@@ -121,6 +121,20 @@ public sealed class Every_package(Feed feed)
         sources.ShouldAllBe(source => source.StartsWith(Feed.IsRelease ? "/_/" : Checkout.Root, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void With_the_tool_names_no_folder_of_the_build_in_a_release()
+    {
+        using var package = feed.Open(Feed.Tool);
+        var ours = package
+            .Files.Where(file => file.StartsWith("tools/net10.0/any/coordination", StringComparison.OrdinalIgnoreCase))
+            .Where(file => file.EndsWith(".dll", StringComparison.Ordinal))
+            .ToList();
+
+        ours.ShouldContain("tools/net10.0/any/Coordination.Gateway.dll");
+        ours.SelectMany(package.SourcesOf)
+            .ShouldAllBe(source => source.StartsWith(Feed.IsRelease ? "/_/" : Checkout.Root, StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("Coordination.Monitor", "lib/net10.0/Coordination.Monitor.dll")]
     [InlineData(Feed.Tool, "tools/net10.0/any/Coordination.Monitor.dll")]
