@@ -104,7 +104,7 @@ internal sealed record Nondeterminism(string Subject, string Description, params
             CheckpointSubject,
             name =>
                 $"After reading the checkpoint '{checkpoint}', the agent requests {name(skipped)}, "
-                + $"which may repeat request {skipped.Number} or begin a new turn. "
+                + $"which may repeat request {skipped.Number} or begin a new iteration. "
                 + "Call Kept directly before the code that it skips, and KeepAsync at the end of that code.",
             (Continue, "every request after a checkpoint counts as new")
         );

@@ -52,7 +52,41 @@ public sealed class When_a_prompt_is_edited : IDisposable
         (await next.Read("balance", new { account = "b" }, _ => Task.FromResult(2))).ShouldBe(2);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task An_iteration_that_may_have_got_the_answer_of_a_skipped_one_is_held_before_it_acts(bool isStrict)
+    {
+        var first = new TestAgentContext { StrictReplay = isStrict, KeepModelAnswers = true };
+        var pause = await Should.ThrowAsync<InputRequiredException>(PayTwiceAsync(first));
+        var next = await first.NextAttemptAsync(pause.QuestionId, true);
+
+        var hold = await Should.ThrowAsync<InputRequiredException>(PayTwiceAsync(next));
+
+        hold.Question.ShouldContain("After reading the checkpoint 'iteration'");
+        paid.ShouldBe([0]);
+    }
+
     public void Dispose() => model.Dispose();
+
+    /// <summary>Waits between the checkpoint and the next iteration, whose prompt equals the first one's.</summary>
+    private async Task PayTwiceAsync(AgentContext context)
+    {
+        for (var iteration = context.Kept("iteration", 0); iteration < 2; iteration++)
+        {
+            var answer = await context.Ask(model, [new(ChatRole.System, "same")]);
+            await context.Effect(
+                "pay",
+                EffectClass.Keyed,
+                new { iteration, answer.Text },
+                (_, _) =>
+                {
+                    paid.Add(iteration);
+                    return Task.CompletedTask;
+                }
+            );
+            await context.KeepAsync("iteration", iteration + 1);
+            await context.AskPersonAsync<bool>($"continue-{iteration}", new("Continue?"), Token);
+        }
+    }
 
     private async Task<TestAgentContext> ApproveAsync(TestAgentContext first, bool asksInsideTool)
     {
