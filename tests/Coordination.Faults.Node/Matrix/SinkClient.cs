@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Net.Http.Json;
 using Coordination.Workers;
 
@@ -46,7 +47,8 @@ internal sealed class SinkClient(NodeSettings settings) : IDisposable
         );
         response.EnsureSuccessStatusCode();
         var answer = await response.Content.ReadFromJsonAsync<Answered>(cancellationToken);
-        return answer?.Receipt ?? throw new InvalidDataException("The sink gave no receipt.");
+        // A worker that still has its lease after a freeze must see a dropped request as the transient failure that it is.
+        return answer?.Receipt ?? throw new HttpRequestException("The sink dropped the request.", null, HttpStatusCode.GatewayTimeout);
     }
 
     public async Task<ProbeAnswer<long>> ProbeAsync(string key, CancellationToken cancellationToken) =>
