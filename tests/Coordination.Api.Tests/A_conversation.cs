@@ -40,7 +40,7 @@ public sealed class A_conversation(Shop shop)
                 $"runs/{asking["runId"]}/answers",
                 new
                 {
-                    stepId = "call",
+                    stepId = "support",
                     questionId = "confirm",
                     answer = true,
                 }

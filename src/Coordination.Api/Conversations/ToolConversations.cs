@@ -150,7 +150,11 @@ internal sealed class ToolConversations(
         var plan = (await catalog.ResolveAsync(conversation.Tool, cancellationToken)).PlanFor(input, caller.InputName);
         if (plan.Steps[0].Contract is not { } contract)
             throw new ToolRefusal(RefusalCode.Unavailable, "No worker has announced this agent yet. Nothing was stored.");
-        plan = plan with { Steps = [plan.Steps[0] with { Contract = TurnContract.Mark(contract) }] };
+        // The step's id is part of its idempotency keys. It is the one that the .NET client gives a turn, because that client may repeat the message.
+        plan = plan with
+        {
+            Steps = [plan.Steps[0] with { Id = plan.Steps[0].AgentType, Contract = TurnContract.Mark(contract) }],
+        };
         var options = new SubmitOptions
         {
             Requester = caller.Requester,

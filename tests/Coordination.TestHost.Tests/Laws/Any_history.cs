@@ -72,6 +72,31 @@ public sealed class Any_history(ITestOutputHelper output)
         Assert.True(trial.Violation is null, $"{trial}");
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task That_repeats_a_turn_from_HTTP_with_the_client_after_a_restore_pays_once(bool withFile)
+    {
+        var send = new Send(new Request(1, Channel.Handwritten, Id: 1, Order: 1, Fate.Completes));
+        Operation[] operations = [new BackUp(), send, new Restore(withFile), send with { InTransaction = true }];
+
+        var trial = (await RunAsync(new History(Seed: 0, Installation.KeepEnded, operations) { UsesHttp = true }))[0];
+
+        Assert.True(trial.Violation is null, $"{trial}");
+        trial.Installation.Outside.Calls.Count(call => call.Target == Target.Bank).ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task That_cancels_a_run_whose_step_still_completes_keeps_the_reservation()
+    {
+        var send = new Send(new Request(1, Channel.Submission, Id: 1, Order: 1, Fate.Completes) { Reserves = true });
+        Operation[] operations = [new Interrupt(send, Target.Mailer, Crashes: false) { Replies = true }];
+
+        var trial = (await RunAsync(new History(Seed: 0, Installation.KeepEnded, operations)))[0];
+
+        Assert.True(trial.Violation is null, $"{trial}");
+        trial.View.Runs.Values.ShouldHaveSingleItem().Status.ShouldBe(RunInfo.Cancelled);
+        trial.Oracle.Outcomes.ShouldContain(Outcome.ReservationKept);
+    }
+
     private static async Task<List<Trial>> RunAsync(params History[] histories)
     {
         List<Trial> trials = [];

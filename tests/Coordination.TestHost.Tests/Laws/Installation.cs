@@ -61,7 +61,7 @@ internal abstract class Installation : IAsyncDisposable
     public abstract ValueTask DisposeAsync();
 
     protected static void AddOperator(IServiceCollection services) =>
-        services.AddErasureClient().AddSingleton<RestoredRuns>().AddSingleton<RestoreService>();
+        services.AddErasureClient().AddSingleton<Reads>().AddSingleton<RestoredRuns>().AddSingleton<RestoreService>();
 
     protected static void SetRetention(RunsOptions options, TimeSpan keepConversations) =>
         (options.KeepEnded, options.KeepConversations) = (KeepEnded, keepConversations);

@@ -162,11 +162,14 @@ internal sealed record Interrupt(Operation Cause, Target At, bool Crashes) : Ope
     /// <summary>A new message that interrupts the turn, in place of the cancellation.</summary>
     public Send? By { get; init; }
 
+    /// <summary>Whether the target's reply still arrives, so that the step can complete although it is cancelled.</summary>
+    public bool Replies { get; init; }
+
     public override IEnumerable<Operation> Parts => [Cause];
 
     public override async Task ApplyAsync(Trial trial)
     {
-        var sprung = trial.Installation.Outside.SetTrap(At);
+        var sprung = trial.Installation.Outside.SetTrap(At, Replies);
         await Cause.ApplyAsync(trial);
         using (var stop = CancellationTokenSource.CreateLinkedTokenSource(Token))
         {

@@ -10,18 +10,23 @@ internal sealed partial class Oracle
         foreach (var receipt in Receipts.Where(receipt => receipt.Request.Reserves && !reused.Contains(receipt.Request.Id)))
         {
             if (view.Runs.GetValueOrDefault(receipt.RunId) is { ErasedAt: null } run)
-                CheckReservation(receipt, run, $"r{receipt.Request.Number} is {StatusOf(receipt, view)}");
+                CheckReservation(
+                    receipt,
+                    run,
+                    view.CompletedAnyway.Contains(run.RunId),
+                    $"r{receipt.Request.Number} is {StatusOf(receipt, view)}"
+                );
         }
     }
 
-    private void CheckReservation(Receipt receipt, RunInfo run, string state)
+    private void CheckReservation(Receipt receipt, RunInfo run, bool hasCompletedAnyway, string state)
     {
         const Law Law = Law.AReservationIsReleasedOnce;
         var releases = CallsOf(receipt.Request, Target.Returns).Where(call => call.HasActed).ToList();
         var isReserved = ActsOf(receipt.Request).Contains(Target.Stock);
         Require(releases.DistinctBy(call => call.Key).Count() <= 1, Law, $"{state}, and has released its goods twice.");
         Saw(Outcome.ReleaseRepeatedAfterCrash, releases.Count(call => !call.IsLost) > 1);
-        if (run is { IsTerminal: false } or { Status: RunInfo.Completed })
+        if (hasCompletedAnyway || run is { IsTerminal: false } or { Status: RunInfo.Completed })
         {
             Require(releases.TrueForAll(call => call.IsLost), Law, $"{state}, and has released its goods.");
             Saw(Outcome.ReservationKept, isReserved && run.IsTerminal);

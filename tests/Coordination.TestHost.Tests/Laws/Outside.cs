@@ -58,17 +58,22 @@ internal sealed class Outside
     }
 
     /// <summary>Makes the next call of a target hang after it has acted. The task returns the number of that call's request.</summary>
-    public Task<int> SetTrap(Target target) => (trap = new Trap(target)).Sprung.Task;
+    /// <param name="target">The target.</param>
+    /// <param name="replies">Whether the call returns when it is cancelled, instead of throwing.</param>
+    public Task<int> SetTrap(Target target, bool replies) => (trap = new Trap(target, replies)).Sprung.Task;
 
     /// <summary>Makes every call hang before it acts, because a killed process reaches nobody.</summary>
     public void CutOff() => isCutOff = true;
 
     public void Reset() => (trap, isCutOff) = (null, false);
 
-    public Task PassTrapAsync(Target target, int request, CancellationToken token) =>
-        trap is { } set && set.Target == target && set.Sprung.TrySetResult(request)
-            ? Task.Delay(Timeout.Infinite, token)
-            : Task.CompletedTask;
+    public async Task PassTrapAsync(Target target, int request, CancellationToken token)
+    {
+        if (trap is not { } set || set.Target != target || !set.Sprung.TrySetResult(request))
+            return;
+        var options = set.Replies ? ConfigureAwaitOptions.SuppressThrowing : ConfigureAwaitOptions.None;
+        await Task.Delay(Timeout.Infinite, token).ConfigureAwait(options | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
 
     /// <summary>Calls over HTTP, because only that gives a tool's function its idempotency key. Nothing leaves the process.</summary>
     private async Task<string> PostAsync(Target target, Wish wish, CancellationToken token)
@@ -89,7 +94,7 @@ internal sealed class Outside
             await PassTrapAsync(call.Target, call.Request, token);
     }
 
-    private sealed record Trap(Target Target)
+    private sealed record Trap(Target Target, bool Replies)
     {
         public TaskCompletionSource<int> Sprung { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

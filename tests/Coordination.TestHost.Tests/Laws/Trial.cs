@@ -180,7 +180,7 @@ internal sealed class Trial
             await ResolveDoubtsAsync(run.RunId);
     }
 
-    public Task<View> ReadAsync() => View.ReadAsync(Installation.Runs, People, Customer, Oracle.RunIds, Token);
+    public Task<View> ReadAsync() => View.ReadAsync(Installation.Runs, Installation.Operator, Customer, Oracle.RunIds, Token);
 
     public Task SettleAsync(CancellationToken token) => Installation.SettleAsync(async () => Oracle.IsSettled(await ReadAsync()), token);
 

@@ -1,4 +1,7 @@
+using Coordination.Operations;
 using Coordination.Workers;
+using Microsoft.Extensions.DependencyInjection;
+using OpenQuestion = Coordination.Workers.OpenQuestion;
 
 namespace Coordination.TestHost.Tests.Laws;
 
@@ -15,6 +18,9 @@ internal sealed record View(IReadOnlyList<Turn> Turns, IReadOnlyDictionary<Guid,
 {
     public static readonly View Empty = new([], new Dictionary<Guid, RunInfo>(), []);
 
+    /// <summary>The runs that have ended early although their step has completed, because its result crossed the cancellation.</summary>
+    public IReadOnlyList<Guid> CompletedAnyway { get; init; } = [];
+
     public Turn? TurnOf(Request request) => Turns.FirstOrDefault(turn => turn.Request == request.Number);
 
     /// <summary>Returns the earlier turns of a turn's conversation, in their order.</summary>
@@ -25,7 +31,7 @@ internal sealed record View(IReadOnlyList<Turn> Turns, IReadOnlyDictionary<Guid,
     /// <summary>Reads in the order of a run's life, so that a view of a working product does not look settled.</summary>
     public static async Task<View> ReadAsync(
         RunClient runs,
-        RunClient people,
+        IServiceProvider operators,
         string customer,
         IEnumerable<Guid> runIds,
         CancellationToken token
@@ -47,7 +53,22 @@ internal sealed record View(IReadOnlyList<Turn> Turns, IReadOnlyDictionary<Guid,
                 found[id] = run;
         }
 
-        var questions = await people.GetQuestionsAsync(cancellationToken: token);
-        return new(turns, found, [.. questions.Where(question => found.GetValueOrDefault(question.RunId) is { IsTerminal: false })]);
+        var questions = await operators.GetRequiredService<RunClient>().GetQuestionsAsync(cancellationToken: token);
+        return new(turns, found, [.. questions.Where(question => found.GetValueOrDefault(question.RunId) is { IsTerminal: false })])
+        {
+            CompletedAnyway = await CompletedAnywayAsync(operators.GetRequiredService<Reads>(), found.Values, token),
+        };
+    }
+
+    private static async Task<IReadOnlyList<Guid>> CompletedAnywayAsync(Reads reads, IEnumerable<RunInfo> runs, CancellationToken token)
+    {
+        Guid[] ended = [.. runs.Where(run => run.Status is RunInfo.Cancelled or RunInfo.Expired).Select(run => run.RunId)];
+        return ended is []
+            ? []
+            : await reads.QueryAsync(
+                $"SELECT run_id FROM coordination.coord_v1_steps WHERE run_id {ended:in} AND status = 'done'",
+                row => row.Id("run_id"),
+                token
+            );
     }
 }
