@@ -23,16 +23,9 @@ public sealed class Access_to_the_api(Shop shop)
             ("listAgents", null, 200),
             ("getRun", null, 404),
             ("followRun", null, 404),
-            (
-                "answerQuestion",
-                new
-                {
-                    stepId = "call",
-                    questionId = "confirm",
-                    answer = true,
-                },
-                404
-            ),
+            // A run and a turn have different step ids.
+            ("answerQuestion", AnswerTo("call"), 404),
+            ("answerQuestion", AnswerTo("support"), 404),
             ("sendMessage", new { name = "note" }, 404),
             ("cancelRun", null, 404),
             ("listTurns", null, 200),
@@ -41,7 +34,11 @@ public sealed class Access_to_the_api(Shop shop)
             ("sendTurn", A_conversation.Say("1", "ask confirm"), 202),
         ];
 
-        table.Select(row => row.Route).Append("followConversation").ShouldBe(Routes.Select(route => route.Id), ignoreOrder: true);
+        table
+            .Select(row => row.Route)
+            .Distinct()
+            .Append("followConversation")
+            .ShouldBe(Routes.Select(route => route.Id), ignoreOrder: true);
         foreach (var (path, status) in new[] { ("stream", 204), ("messages", 200) })
             (await stranger.GetAsync($"agents/support/chat/k/{path}")).ShouldHave(status).Text.ShouldNotContain("ask confirm");
         foreach (var ((name, body, status), id) in table.SelectMany(row => new[] { (row, run), (row, turn) }))
@@ -57,6 +54,14 @@ public sealed class Access_to_the_api(Shop shop)
             "run.submit",
             "run.submit",
         ]);
+
+        static object AnswerTo(string stepId) =>
+            new
+            {
+                stepId,
+                questionId = "confirm",
+                answer = true,
+            };
     }
 
     [Fact]
