@@ -342,7 +342,7 @@ internal sealed partial class RunDecider
             );
             return;
         }
-        var sent = NextAttempt(id, StepStatus.Compensating, TimeoutOf(undo.TimeoutMs), run.LatestUndo(context.Limits));
+        var sent = NextAttempt(id, StepStatus.Compensating, TimeoutOf(undo.TimeoutMs), run.LatestUndo(context.Limits, context.Now));
         actions.Add(CompensateCommand(sent));
         Record(sent.CleanUp is null ? HistoryEvents.StepCompensating : HistoryEvents.CleanUpStarted, id, sent.Attempt);
     }

@@ -38,8 +38,9 @@ internal sealed partial class RunMail
             FairnessKey = saga.FairnessKey,
             RootRunId = RootOf(saga),
         };
-        // After this deadline the run no longer waits for the compensation.
-        return (compensate, compensate.AgentType, Step(saga, cause, undo.StepId, undo.Attempt, run.LatestUndo(limits)));
+        // A state of an earlier release may lack the time of sending.
+        var deadline = run.LatestUndo(limits, run[undo.StepId].SentAt ?? run.StartedAt);
+        return (compensate, compensate.AgentType, Step(saga, cause, undo.StepId, undo.Attempt, deadline));
     }
 
     /// <summary>An older host stored no root. The transaction id is the root's id in every tree that the library has submitted.</summary>

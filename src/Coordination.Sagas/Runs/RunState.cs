@@ -153,8 +153,17 @@ public sealed record RunState
     [JsonIgnore]
     internal ImmutableArray<ChildState> Called => Ending?.Called ?? [];
 
-    /// <summary>Returns the time after which the run no longer waits for a compensation attempt.</summary>
-    internal DateTimeOffset LatestUndo(RunLimits limits) => Ending?.UndoUntil ?? Ending?.WindowEndsAt ?? DeadlineAt + limits.ExpiredWindow;
+    /// <summary>
+    /// Returns the deadline of a compensation attempt. After an outage or a restore, a message can overtake the overdue timer of the run's
+    /// deadline or window. The attempt still gets a whole window, because a command that is sent after its deadline never reaches an agent.
+    /// </summary>
+    internal DateTimeOffset LatestUndo(RunLimits limits, DateTimeOffset sentAt)
+    {
+        if (Ending?.UndoUntil is { } until)
+            return until;
+        var (windowEnd, earliest) = (Ending?.WindowEndsAt ?? DeadlineAt + limits.ExpiredWindow, sentAt + limits.ExpiredWindow);
+        return windowEnd > earliest ? windowEnd : earliest;
+    }
 
     public StepState this[string id] => Find(id) ?? throw new KeyNotFoundException($"The plan has no step '{id}'.");
 

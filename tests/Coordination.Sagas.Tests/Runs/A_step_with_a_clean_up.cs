@@ -79,6 +79,28 @@ public sealed class A_step_with_a_clean_up
         Undo(run).Refusal.ShouldNotBeNull();
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void Has_time_for_its_clean_up_if_it_ends_while_the_timer_of_the_deadline_is_overdue(bool isCancelled)
+    {
+        var run = Reserved(Optional);
+        run.Now = run.State.DeadlineAt + TimeSpan.FromDays(3);
+
+        (isCancelled ? run.Cancel(force: true) : run.FailStep("b")).Undoing.ShouldBe(["b/2"]);
+
+        run.State["b"].WaitEndsAt.ShouldBe(run.Now + new RunLimits().ExpiredWindow);
+    }
+
+    [Fact]
+    public void Has_time_for_the_next_compensation_if_its_clean_up_completes_while_the_timer_of_the_window_is_overdue()
+    {
+        var run = Reserved(AfterUndoable).FailStep("b").Fire(RunTimerKind.Deadline);
+        run.Now += TimeSpan.FromHours(1);
+
+        run.Compensated("b").Undoing.ShouldBe(["a/2"]);
+
+        run.State["a"].WaitEndsAt.ShouldBe(run.Now + new RunLimits().ExpiredWindow);
+    }
+
     [Fact]
     public void Lets_a_parent_compensate_the_run_while_it_still_cleans_up()
     {

@@ -97,6 +97,18 @@ public sealed class Any_history(ITestOutputHelper output)
         trial.Oracle.Outcomes.ShouldContain(Outcome.ReservationKept);
     }
 
+    [Fact]
+    public async Task That_cancels_a_restored_run_long_after_its_deadline_cleans_up_at_once()
+    {
+        var send = new Send(new Request(2, Channel.Hosted, Id: 2, Order: 2, Fate.WaitsAfterPaying));
+        Operation[] operations = [send, new BackUp(), new Pass(TimeSpan.FromDays(13)), new Restore(true)];
+        var history = new History(Seed: 1782, TimeSpan.FromDays(10), operations) { UsesHttp = true, KeepsAnswers = Channel.Handwritten };
+
+        // The cancellation races with the overdue timer of the deadline, and wins about two times in three.
+        foreach (var trial in await RunAsync(history, history, history))
+            Assert.True(trial.Violation is null, $"{trial}");
+    }
+
     private static async Task<List<Trial>> RunAsync(params History[] histories)
     {
         List<Trial> trials = [];
