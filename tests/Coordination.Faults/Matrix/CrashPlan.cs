@@ -50,9 +50,10 @@ internal static class CrashPlan
         foreach (var point in chosen.OrderBy(point => point.Hits.SelectMany(hit => hit.Places).Distinct().Count()))
         {
             var count = point.Name == CrashPoint.Zombie && settings.Points.Count == 0 ? settings.Zombies : settings.Kills;
+            var hits = Array.FindAll(point.Hits, hit => settings.Failpoint is null || hit.Failpoint == settings.Failpoint);
             for (var i = 0; i < count; i++)
             {
-                var hit = point.Hits[i % point.Hits.Length];
+                var hit = hits[i % hits.Length];
                 var slot = Enumerable
                     .Range(0, slots.Count)
                     .Where(s => hit.Places.Contains(slots[s]))

@@ -14,6 +14,9 @@ public sealed record MatrixSettings
     /// <summary>Only these crash points; empty: all.</summary>
     public IReadOnlyList<string> Points { get; init; } = [];
 
+    /// <summary>Only this failpoint of the chosen crash points; null: all of theirs.</summary>
+    public string? Failpoint { get; init; }
+
     /// <summary>A mistake of the product's <c>PlantedBugs</c> that the run must find; null: none.</summary>
     public string? Bug { get; init; }
 
@@ -48,8 +51,16 @@ public sealed record MatrixSettings
         new()
         {
             Bug = bug,
-            // A zombie does harm only with some classes of effect, and chance decides in which it is frozen.
-            Kills = bug == "no-fence" ? 10 : 5,
+            Kills = bug switch
+            {
+                // A zombie does harm only with some classes of effect, and chance decides in which it is frozen.
+                "no-fence" => 10,
+                // Many of a host's commits belong to no acknowledged message.
+                "ack-before-commit" => 14,
+                _ => 5,
+            },
+            // The bug acknowledges after the handler has run, so a kill at the inbox insert loses nothing.
+            Failpoint = bug == "ack-before-commit" ? "W5" : null,
             Runs = 40,
             // It may well come to no rest.
             Patience = TimeSpan.FromSeconds(20),
