@@ -105,8 +105,12 @@ public sealed class Any_history(ITestOutputHelper output)
         var history = new History(Seed: 1782, TimeSpan.FromDays(10), operations) { UsesHttp = true, KeepsAnswers = Channel.Handwritten };
 
         // The cancellation races with the overdue timer of the deadline, and wins about two times in three.
-        foreach (var trial in await RunAsync(history, history, history))
+        for (var race = 0; race < 3; race++)
+        {
+            var trial = (await RunAsync(history))[0];
+
             Assert.True(trial.Violation is null, $"{trial}");
+        }
     }
 
     private static async Task<List<Trial>> RunAsync(params History[] histories)
