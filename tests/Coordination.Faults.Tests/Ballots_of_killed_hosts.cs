@@ -52,7 +52,7 @@ public sealed class Ballots_of_killed_hosts
     {
         var report = await RunAsync(BallotSettings.Finding("ack-before-commit") with { Seed = Seed });
 
-        report.Violations.ShouldNotBeEmpty(report.Summary());
+        report.Violations.ShouldContain(violation => violation.Invariant != "reach", report.Summary());
     }
 
     private static Task<BallotReport> RunAsync(BallotSettings settings) =>

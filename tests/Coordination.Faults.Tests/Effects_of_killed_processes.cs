@@ -54,7 +54,7 @@ public sealed class Effects_of_killed_processes
     {
         var report = await RunAsync(MatrixSettings.Finding(bug) with { Seed = Seed });
 
-        report.Violations.ShouldNotBeEmpty(report.Summary());
+        report.Violations.ShouldContain(violation => violation.Invariant != "reach", report.Summary());
     }
 
     private static Task<MatrixReport> RunAsync(MatrixSettings settings) =>

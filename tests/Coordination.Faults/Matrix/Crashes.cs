@@ -6,13 +6,18 @@ namespace Coordination.Faults.Matrix;
 /// <summary>Carries out the plan: each process is armed for one life, its end brings the next; the slots go on side by side.</summary>
 internal sealed class Crashes(IReadOnlyList<Slot> slots, Progress progress, IReadOnlyList<IReadOnlyList<CrashLife>> plan)
 {
-    private static readonly TimeSpan Reach = TimeSpan.FromSeconds(90);
+    public static readonly TimeSpan DefaultReach = TimeSpan.FromSeconds(90);
+
+    private static readonly TimeSpan Startup = TimeSpan.FromSeconds(90);
 
     /// <summary>In it a woken zombie does what it has left to do.</summary>
     private static readonly TimeSpan Awake = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<CrashLife, bool> givenUp = new();
     private readonly ConcurrentQueue<FaultRecord> done = new();
+
+    /// <summary>How long a process may take to reach its point.</summary>
+    public TimeSpan Reach { get; init; } = DefaultReach;
 
     /// <summary>Lives whose point was not reached in time.</summary>
     public IReadOnlyCollection<CrashLife> Unreached => [.. givenUp.Keys];
@@ -46,7 +51,7 @@ internal sealed class Crashes(IReadOnlyList<Slot> slots, Progress progress, IRea
 
     private static async Task EndAsync(Slot slot, CrashLife life, int deaths, CancellationToken ct)
     {
-        await Eventually.Until(() => slot.Deaths >= deaths && slot.Current.IsUp, Reach, $"{slot.Name} to take work", ct);
+        await Eventually.Until(() => slot.Deaths >= deaths && slot.Current.IsUp, Startup, $"{slot.Name} to take work", ct);
         await Task.Delay(TimeSpan.FromMilliseconds(life.Pass), ct);
         await File.WriteAllTextAsync(life.Log, $"kill {slot.Current.Id}\n", ct);
         slot.Current.Kill();
@@ -95,6 +100,6 @@ internal sealed class Crashes(IReadOnlyList<Slot> slots, Progress progress, IRea
             );
         }
 
-        await Eventually.Until(() => slot.Current.IsUp, Reach, $"{slot.Name} to take work", ct);
+        await Eventually.Until(() => slot.Current.IsUp, Startup, $"{slot.Name} to take work", ct);
     }
 }

@@ -38,6 +38,9 @@ public sealed record MatrixSettings
     /// <summary>How much later than its lease's end a claim may be taken over (WAL-04); null: only reported, for machines that do other things.</summary>
     public TimeSpan? ResumesWithin { get; init; }
 
+    /// <summary>How long a process may take to reach its crash point.</summary>
+    public TimeSpan Reach { get; init; } = Crashes.DefaultReach;
+
     /// <summary>How long each phase after the kills may take.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(3);
 
@@ -46,7 +49,7 @@ public sealed record MatrixSettings
 
     public static MatrixSettings Short => new();
 
-    /// <summary>Where a planted bug shows, within three minutes.</summary>
+    /// <summary>Where a planted bug shows, within a few minutes.</summary>
     public static MatrixSettings Finding(string bug) =>
         new()
         {
@@ -62,6 +65,8 @@ public sealed record MatrixSettings
             // The bug acknowledges after the handler has run, so a kill at the inbox insert loses nothing.
             Failpoint = bug == "ack-before-commit" ? "W5" : null,
             Runs = 40,
+            // Lost runs fill the feeder's window, and an idle host reaches no further point.
+            Reach = bug == "ack-before-commit" ? TimeSpan.FromSeconds(20) : Crashes.DefaultReach,
             // It may well come to no rest.
             Patience = TimeSpan.FromSeconds(20),
             Points = bug switch
@@ -81,6 +86,8 @@ public sealed record MatrixSettings
             Kills = 100,
             Runs = 120,
             Zombies = 20,
+            // Once the worker that also hosts runs is no longer killed, it executes most steps itself, and the other gets few compensations.
+            Reach = TimeSpan.FromMinutes(5),
             ResumesWithin = TimeSpan.FromSeconds(5),
         };
 }

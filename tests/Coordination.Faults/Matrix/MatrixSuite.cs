@@ -39,7 +39,7 @@ public sealed class MatrixSuite(MatrixSettings settings, Action<string> tell)
         tell($"seed {settings.Seed}: work flows");
 
         var plan = CrashPlan.Of(settings, MatrixFleet.Places, logs);
-        var crashes = new Crashes(fleet.Slots, progress, plan);
+        var crashes = new Crashes(fleet.Slots, progress, plan) { Reach = settings.Reach };
         var running = crashes.RunAsync(ct);
         // First the host of runs, under the earlier version's workers; then one of these, which shares its work with the other.
         var upgrading = upgrade.RunAsync(
