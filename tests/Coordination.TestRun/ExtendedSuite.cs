@@ -59,7 +59,7 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
         new(
             "simulation",
             "simulated crashes and reordered messages, and every planted bug",
-            // Two cores simulate about three seeds a second, so more would not fit into the suite's hour. Fresh seeds add up over the weeks.
+            // These seeds take about six minutes on two cores. Fresh seeds add up over the weeks.
             [Classes("Simulation", "When_everything_fails", "When_a_bug_is_planted").With("SIMULATION_SEEDS", "5000")]
         ),
         new("versions", "processes of each release beside the current version", [Marked(Faults, "long=versions")]),
