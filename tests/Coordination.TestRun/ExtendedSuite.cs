@@ -59,8 +59,8 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
         new(
             "simulation",
             "simulated crashes and reordered messages, and every planted bug",
-            // These seeds take about six minutes on two cores. Fresh seeds add up over the weeks.
-            [Classes("Simulation", "When_everything_fails", "When_a_bug_is_planted").With("SIMULATION_SEEDS", "5000")]
+            // These seeds take about 25 minutes on two cores. Fresh seeds add up over the weeks.
+            [Classes("Simulation", "When_everything_fails", "When_a_bug_is_planted").With("SIMULATION_SEEDS", "20000")]
         ),
         new("versions", "processes of each release beside the current version", [Marked(Faults, "long=versions")]),
         new("day", "worker outages, overload and mixed versions", [Marked(Faults, "long=day").With("COORDINATION_FAULTS", "long")]),
