@@ -154,16 +154,11 @@ public sealed record RunState
     internal ImmutableArray<ChildState> Called => Ending?.Called ?? [];
 
     /// <summary>
-    /// Returns the deadline of a compensation attempt. After an outage or a restore, a message can overtake the overdue timer of the run's
-    /// deadline or window. The attempt still gets a whole window, because a command that is sent after its deadline never reaches an agent.
+    /// Returns the deadline of a compensation attempt. The run still waits for the attempt after its end, so the command must stay valid for a worker
+    /// that returns late. With an attempt in flight, a run ends only after its deadline, and an outage may have delayed that timer until now.
     /// </summary>
-    internal DateTimeOffset LatestUndo(RunLimits limits, DateTimeOffset sentAt)
-    {
-        if (Ending?.UndoUntil is { } until)
-            return until;
-        var (windowEnd, earliest) = (Ending?.WindowEndsAt ?? DeadlineAt + limits.ExpiredWindow, sentAt + limits.ExpiredWindow);
-        return windowEnd > earliest ? windowEnd : earliest;
-    }
+    internal DateTimeOffset LatestUndo(RunLimits limits, DateTimeOffset sentAt) =>
+        Ending?.UndoUntil ?? (DeadlineAt > sentAt ? DeadlineAt : sentAt) + limits.UndoFor;
 
     public StepState this[string id] => Find(id) ?? throw new KeyNotFoundException($"The plan has no step '{id}'.");
 

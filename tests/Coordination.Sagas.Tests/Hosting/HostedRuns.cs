@@ -134,6 +134,18 @@ public abstract partial class HostedRuns
     }
 
     [Fact]
+    public async Task A_command_to_compensate_is_valid_for_as_long_as_the_host_retries_after_the_deadline()
+    {
+        await using var host = await StartAsync(options => options.UndoFor = TimeSpan.FromHours(5));
+        host.Agent.Answer = step => step.StepId == "b" ? ScriptedAgent.Failed(step) : ScriptedAgent.Done(step);
+
+        await host.UntilAsync(await host.SubmitAsync(Plans.Of(Plans.Undoable("a"), Plans.Step("b", "a"))), "failed");
+
+        var ofRun = host.Agent.Orders.First().Envelope.Deadline;
+        host.Agent.Compensations.ShouldHaveSingleItem().Deadline.ShouldBe(ofRun + TimeSpan.FromHours(5));
+    }
+
+    [Fact]
     public async Task A_transient_failure_is_tried_again_by_a_durable_timer()
     {
         await using var host = await StartAsync();

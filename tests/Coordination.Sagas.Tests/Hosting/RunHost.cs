@@ -213,6 +213,9 @@ internal sealed class ScriptedAgent : IConsumer<ExecuteStep>, IConsumer<Compensa
     public ConcurrentQueue<CancelStep> Stops { get; } = new();
     public ConcurrentQueue<(ExecuteStep Step, Envelope Envelope)> Orders { get; } = new();
 
+    /// <summary>The envelopes of the commands to compensate.</summary>
+    public ConcurrentQueue<Envelope> Compensations { get; } = new();
+
     /// <summary>The envelopes of its answers.</summary>
     public ConcurrentQueue<Envelope> Answers { get; } = new();
 
@@ -252,6 +255,7 @@ internal sealed class ScriptedAgent : IConsumer<ExecuteStep>, IConsumer<Compensa
     {
         var step = context.Message;
         Seen.Enqueue("-" + step.StepId);
+        Compensations.Enqueue(context.GetPayload<Envelope>());
         return Reply(
             context,
             new StepCompensated

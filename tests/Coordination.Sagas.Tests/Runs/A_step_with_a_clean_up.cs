@@ -87,7 +87,7 @@ public sealed class A_step_with_a_clean_up
 
         (isCancelled ? run.Cancel(force: true) : run.FailStep("b")).Undoing.ShouldBe(["b/2"]);
 
-        run.State["b"].WaitEndsAt.ShouldBe(run.Now + new RunLimits().ExpiredWindow);
+        run.State["b"].WaitEndsAt.ShouldBe(run.Now + new RunLimits().UndoFor);
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class A_step_with_a_clean_up
 
         run.Compensated("b").Undoing.ShouldBe(["a/2"]);
 
-        run.State["a"].WaitEndsAt.ShouldBe(run.Now + new RunLimits().ExpiredWindow);
+        run.State["a"].WaitEndsAt.ShouldBe(run.Now + new RunLimits().UndoFor);
     }
 
     [Fact]
