@@ -35,9 +35,12 @@ internal static class RunClock
     {
         if (stops is null)
             return null;
-        var (since, goesOn) = (run.StoodUntil ?? run.StartedAt, stops.AreInForce(now));
-        var isShort = since > now || run.DeadlineAt + stops.PauseDuration(since, now) < now + Ahead;
-        var until = goesOn && isShort ? now + Ahead : now;
+        var since = run.StoodUntil ?? run.StartedAt;
+        var deadline = run.DeadlineAt + stops.PauseDuration(since, now);
+        // An outage has delayed the timer of a deadline that passed before the stop. Time in advance would revive the run.
+        var isOverdue = deadline < now && run is { IsTerminal: false, Ending: null or { WindowEndsAt: null } };
+        var goesOn = stops.AreInForce(now) && !isOverdue;
+        var until = goesOn && (since > now || deadline < now + Ahead) ? now + Ahead : now;
         var paused = stops.PauseDuration(since, until);
         return paused > TimeSpan.Zero ? new RunPause(paused, until, goesOn ? Ahead : TimeSpan.Zero) : null;
     }

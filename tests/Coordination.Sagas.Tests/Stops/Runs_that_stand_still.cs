@@ -77,6 +77,30 @@ public sealed class Runs_that_stand_still
         (run.DeadlineAt - Zero - 65 * Minute).ShouldBeInRange(TimeSpan.FromSeconds(1), Minute + TimeSpan.FromSeconds(1));
     }
 
+    [Fact]
+    public void Expire_if_their_deadline_had_passed_during_an_outage_before_the_stop()
+    {
+        var run = Start(5 * Minute - TimeSpan.FromSeconds(1));
+        var progress = new StepProgress
+        {
+            RunId = run.RunId,
+            StepId = "a",
+            Attempt = 1,
+        };
+        var deadline = new RunTimerDue
+        {
+            RunId = run.RunId,
+            Kind = "deadline",
+            Attempt = 0,
+        };
+
+        var overtaken = Decide(run, 6, progress);
+
+        overtaken.Actions.OfType<RunAction.MoveTimer>().ShouldContain(new RunAction.MoveTimer(new(RunTimerKind.Deadline), TimeSpan.Zero));
+        Decide(overtaken.Next, 6, deadline).Next.Reason.ShouldBe(ReasonCode.DeadlineExceeded);
+        Decide(run, 6, deadline).Next.Reason.ShouldBe(ReasonCode.DeadlineExceeded);
+    }
+
     private static RunState Start(TimeSpan deadline) =>
         RunRules
             .Start(
