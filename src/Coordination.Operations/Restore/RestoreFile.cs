@@ -45,6 +45,9 @@ internal sealed record RestoreFile
 
     /// <summary>The runs of the turns that were sent after <see cref="Since"/>; null in a file of release 0.4.</summary>
     public IReadOnlyList<Guid>? Turns { get; init; }
+
+    /// <summary>The digests of these turns' message ids, except those of deleted conversations; null in a file of release 0.4.</summary>
+    public IReadOnlyList<Guid>? Messages { get; init; }
     public required IReadOnlyList<SavedStop> Stops { get; init; }
 
     /// <summary>The schedules that were paused or deleted.</summary>

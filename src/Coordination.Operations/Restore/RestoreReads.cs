@@ -36,6 +36,7 @@ internal sealed class RestoreReads(IUnitOfWorkFactory units)
                 """,
                 ct
             ),
+            Messages = [.. (await TurnsAsync($"t.sent_at >= {start}", ct)).Select(turn => turn.Message)],
             Stops = await StopsAsync(ct),
             PausedSchedules = await IdsAsync($"SELECT id FROM coordination.schedule WHERE paused OR deleted_at IS NOT NULL", ct),
             Cancelled = cancelled,
@@ -95,6 +96,14 @@ internal sealed class RestoreReads(IUnitOfWorkFactory units)
         );
     }
 
+    /// <summary>Returns the runs of the open turns that repeat a lost message's id with another input, and so have other idempotency keys.</summary>
+    public async Task<IReadOnlyList<Guid>> ChangedTurnsAsync(RestoreFile file, CancellationToken ct)
+    {
+        HashSet<Guid> messages = [.. file.Messages ?? []];
+        var repeats = (await TurnsAsync($"t.status = 'open'", ct)).Where(turn => messages.Contains(turn.Message));
+        return [.. repeats.Select(turn => turn.RunId).Except(file.Turns ?? [])];
+    }
+
     public async Task<Guid> InstallationAsync(CancellationToken ct) =>
         (await SubjectKey.ReadAsync(units, ct)).IdOf(new("", "installation"));
 
@@ -121,6 +130,20 @@ internal sealed class RestoreReads(IUnitOfWorkFactory units)
             """;
         return (await units.QueryAsync(latest, row => row.TimeOrNull("at"), ct))[0] ?? DateTimeOffset.UnixEpoch;
     }
+
+    private Task<IReadOnlyList<(Guid RunId, Guid Message)>> TurnsAsync(Sql condition, CancellationToken ct) =>
+        units.QueryAsync(
+            $"""
+            SELECT c.tenant, c.team, c.agent_type, c.key, t.message_id, t.run_id
+            FROM coordination.conversation c JOIN coordination.conversation_turn t ON t.conversation_id = c.id WHERE {condition} ORDER BY t.run_id
+            """,
+            row =>
+            {
+                var conversation = new ConversationKey(row.Text("tenant"), row.Text("agent_type"), row.Text("key"));
+                return (row.Id("run_id"), TurnIdentity.MessageOf(conversation, row.Text("team"), row.Text("message_id")));
+            },
+            ct
+        );
 
     private Task<IReadOnlyList<SavedStep>> CompensatedAsync(CancellationToken ct) =>
         units.QueryAsync(

@@ -115,6 +115,9 @@ internal sealed class RestoreService(
         var lost = await reads.CompareAsync(file, RestoredRuns.Unwanted(file, log), ct);
         if (lost.Gap is { } gap)
             return $"{gap} If you have checked that nothing would be repeated, add --accept-repeats.";
+        if (await reads.ChangedTurnsAsync(file, ct) is [_, ..] changed)
+            return $"Messages that were resubmitted with another input, so that their effects could happen twice: {changed.Count}. "
+                + $"Cancel their runs, or add --accept-repeats.\n{string.Join('\n', changed.Take(20))}";
         return lost.Effects.Count(effect => effect.HappensTwice) is > 0 and var twice
             ? $"Effects that would happen twice: {twice}. `restore status FILE` lists them. "
                 + "Cancel their runs, which compensates the steps that the backup has, or add --accept-repeats."

@@ -180,6 +180,36 @@ public abstract class When_a_backup_is_restored : IAsyncLifetime
         await Should.ThrowAsync<ConversationException>(() => chat.SendAsync(new("greet", "Ida"), "3", options, Cancel));
     }
 
+    [Fact]
+    public async Task A_lost_message_that_is_resubmitted_with_another_input_keeps_work_paused()
+    {
+        var contract = new Contracts.AgentContract<Order, string>("clerk");
+        await StartAsync();
+        await StopAsync();
+        var backup = await CopyAsync();
+        await StartAsync();
+        foreach (var key in new[] { "same", "changed" })
+            await EndsAsync(await Runs.Conversation(contract, key).SendAsync(new("greet", "Ida"), "1", null, Cancel), "completed");
+        await StopAsync();
+        saved = (await TypeAsync("restore save")).Out;
+        database = backup;
+        await TypeAsync("restore begin -");
+        await StartAsync();
+        var same = await Runs.Conversation(contract, "same").SendAsync(new("greet", "Ida"), "1", null, Cancel);
+        var changed = await Runs.Conversation(contract, "changed").SendAsync(new("pay", "Ida"), "1", null, Cancel);
+
+        var refusal = (await TypeAsync("restore finish -", ExitCode.Failed)).Error;
+
+        refusal.ShouldContain("another input");
+        refusal.ShouldContain($"{(Guid)changed}");
+        refusal.ShouldNotContain($"{(Guid)same}");
+        await Runs.CancelAsync(changed, "ana", cancellationToken: Cancel);
+        await EndsAsync(changed, "cancelled");
+        // Only the irreversible effect of the unchanged message is left.
+        (await TypeAsync("restore finish -", ExitCode.Failed)).Error.ShouldContain("would happen twice: 1.");
+        bank.ShouldNotContain("pay Ida");
+    }
+
     protected abstract string TokenColumn { get; }
 
     protected abstract Task<string> CreateAsync();
