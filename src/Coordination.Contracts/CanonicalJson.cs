@@ -18,18 +18,18 @@ public static class CanonicalJson
     /// <summary>Returns the canonical form of a value in UTF-8.</summary>
     public static byte[] Of(JsonElement value) => WithText(value, Nfc.Of);
 
-    internal static byte[] WithText(JsonElement value, Func<string, string> normalize)
+    internal static byte[] WithText(JsonElement value, Func<string, string> normalize, bool omitsNullMembers = false)
     {
         using var buffer = new MemoryStream();
         using (var writer = new Utf8JsonWriter(buffer, Compact))
         {
-            Write(writer, value, normalize);
+            Write(writer, value, normalize, omitsNullMembers);
         }
 
         return buffer.ToArray();
     }
 
-    private static void Write(Utf8JsonWriter writer, JsonElement value, Func<string, string> normalize)
+    private static void Write(Utf8JsonWriter writer, JsonElement value, Func<string, string> normalize, bool omitsNullMembers)
     {
         switch (value.ValueKind)
         {
@@ -37,8 +37,13 @@ public static class CanonicalJson
                 writer.WriteStartObject();
                 foreach (var member in value.EnumerateObject().OrderBy(m => normalize(m.Name), StringComparer.Ordinal))
                 {
+                    if (omitsNullMembers && member.Value.ValueKind == JsonValueKind.Null)
+                    {
+                        continue;
+                    }
+
                     writer.WritePropertyName(normalize(member.Name));
-                    Write(writer, member.Value, normalize);
+                    Write(writer, member.Value, normalize, omitsNullMembers);
                 }
 
                 writer.WriteEndObject();
@@ -47,7 +52,7 @@ public static class CanonicalJson
                 writer.WriteStartArray();
                 foreach (var item in value.EnumerateArray())
                 {
-                    Write(writer, item, normalize);
+                    Write(writer, item, normalize, omitsNullMembers);
                 }
 
                 writer.WriteEndArray();

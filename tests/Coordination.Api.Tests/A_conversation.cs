@@ -26,6 +26,16 @@ public sealed class A_conversation(Shop shop)
     }
 
     [Fact]
+    public async Task Recognizes_a_message_that_spells_its_time_differently()
+    {
+        var first = await Caller.PostAsync($"{Chat}/turns?wait=15", Say("1", "2027-01-02T03:04:00+00:00"));
+
+        var repeat = (await Caller.PostAsync($"{Chat}/turns", Say("1", "2027-01-02T03:04:00.000Z"))).ShouldHave(200);
+
+        repeat["runId"].ShouldBe(first["runId"]);
+    }
+
+    [Fact]
     public async Task Has_turns_that_their_sender_answers_and_cancels()
     {
         var asking = (await Caller.PostAsync($"{Chat}/turns?wait=15", Say("1", "ask confirm"))).ShouldHave(202);
@@ -85,7 +95,9 @@ public sealed class A_conversation(Shop shop)
         (await other.GetAsync($"{desk}/turns"))["turns/0/runId"].ShouldBe(turn["runId"]);
         (await other.EventsAsync($"{desk}/events", A_question.IsQuestion))[^1].GetRawText().ShouldNotContain("pay");
         (await other.GetAsync($"runs/{turn["runId"]}")).ShouldBeRefused(404, "NOT_FOUND");
-        (await other.PostAsync($"{desk}/turns", Say("1", "ask confirm"))).ShouldBeRefused(409, "KEY_CONFLICT");
+        var repeat = await other.PostAsync($"{desk}/turns", Say("1", "ask confirm"));
+        repeat.ShouldBeRefused(409, "KEY_CONFLICT");
+        repeat.Text.ShouldContain("Another sender");
         (await shop.As(subject, tenants: "globex").GetAsync($"{desk}/turns"))["turns"].ShouldBe("[]");
     }
 

@@ -65,10 +65,12 @@ internal sealed class ToolConversations(
                 ?? await DeletedTurnAsync(runId, id, input, cancellationToken);
         }
         // With shared keys, the id may be that of another caller's message.
-        if (
-            !JsonElement.DeepEquals(JsonElement.Parse(turn.Input), input)
-            || (await runReads.FindRunOrTurnAsync(turn.RunId, cancellationToken) is { } run && !caller.Owns(run.Requester, run.Tenant))
-        )
+        if (await runReads.FindRunOrTurnAsync(turn.RunId, cancellationToken) is { } run && !caller.Owns(run.Requester, run.Tenant))
+            throw new ToolRefusal(
+                RefusalCode.KeyConflict,
+                "Another sender has sent a message with this id. Find it among the conversation's turns, and use a new id only if yours is a different message."
+            );
+        if (InputIdentity.Of(JsonElement.Parse(turn.Input)) != InputIdentity.Of(input))
             throw new ToolRefusal(
                 RefusalCode.KeyConflict,
                 "The conversation has another message with this id. Use a new id for a new message."

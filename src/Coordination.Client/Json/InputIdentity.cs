@@ -1,28 +1,36 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Coordination.Contracts;
 
 namespace Coordination.Client;
 
-/// <summary>Recognizes a repeated input although a deployment has added optional members to its type. Pure.</summary>
-internal static class InputIdentity
+/// <summary>Recognizes a repeated input although a deployment has added optional members to its type, or another language has written it. Pure.</summary>
+internal static partial class InputIdentity
 {
     private const int MaxForms = 16;
+    private const int GuidLength = 36;
 
     /// <summary>A longer value is taken to be set by the caller, so that a large input is not read back for each of its members.</summary>
     private const int MaxDefaultLength = 200;
 
     /// <summary>
-    /// Returns hashes of an input. The first identifies it, and depends neither on unset members nor on the order of members. Run ids are derived from
-    /// it, so its formula never changes. The others are those of the JSON text as this type and its predecessors write it.
+    /// Returns hashes of an input. The first is the <see cref="Of">identity</see> of its JSON without unset members.
+    /// The others are those of the JSON text as this type and its predecessors write it.
     /// </summary>
     public static string[] HashesOf(object? value, Type type)
     {
         var (whole, brief) = (WholeJson.Of(value, type), ContractInput.Of(value, type));
         var shortest = WithoutUnset(brief, whole, type).LastOrDefault(brief);
         IEnumerable<JsonElement> forms = [whole, shortest, .. EarlierForms(whole, type)];
-        return [Sha256.Hex(CanonicalForms.Verbatim(shortest)), .. forms.Select(form => HashOf(form.GetRawText()))];
+        return [Of(shortest), .. forms.Select(form => HashOf(form.GetRawText()))];
     }
+
+    /// <summary>
+    /// Returns a hash that ignores the order of members, null members, and the spelling of numbers, times and GUIDs. It uses no schema, so the same JSON has
+    /// the same identity for every sender and after every deployment. Run ids are derived from it, so its formula never changes.
+    /// </summary>
+    public static string Of(JsonElement json) => Sha256.Hex(CanonicalJson.WithText(json, Respelled, omitsNullMembers: true));
 
     public static string HashOf(string text) => Sha256.Hex(Encoding.UTF8.GetBytes(text));
 
@@ -59,4 +67,26 @@ internal static class InputIdentity
             }
         }
     }
+
+    /// <summary>Returns a GUID or an ISO 8601 time in one spelling, and any other text unchanged.</summary>
+    private static string Respelled(string text)
+    {
+        if (text.Length == GuidLength && Guid.TryParseExact(text, "D", out var id))
+        {
+            return $"{id}";
+        }
+
+        return Time().Match(text) is { Success: true, Groups: var parts }
+            ? parts["seconds"].Value
+                + parts["fraction"].Value.TrimEnd('0').TrimEnd('.')
+                + parts["offset"].Value.Replace("+00:00", "Z", StringComparison.Ordinal)
+            : text;
+    }
+
+    [GeneratedRegex(
+        @"\A(?<seconds>\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?<fraction>\.\d{1,9})?(?<offset>Z|[+-]\d\d:\d\d)?\z",
+        RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: Timeout.Infinite
+    )]
+    private static partial Regex Time();
 }

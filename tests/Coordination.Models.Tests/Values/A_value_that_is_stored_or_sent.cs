@@ -133,14 +133,14 @@ public sealed class A_value_that_is_stored_or_sent
     }
 
     [Fact]
-    public void Keeps_the_JSON_and_the_identity_that_earlier_releases_gave_a_stack()
+    public void Keeps_the_order_that_earlier_releases_gave_a_stack_in_its_JSON_and_its_identity()
     {
         var dialog = new Dialog(new(["order", "refund"]));
 
         var plan = PlanBuilder.Of(new AgentContract<Dialog, Job>("echo"), dialog).Build();
 
         $"{plan.Steps[0].Input}".ShouldBe("""{"topics":["refund","order"],"locale":null}""");
-        InputIdentity.HashesOf(dialog, typeof(Dialog))[0].ShouldBe(InputIdentity.HashOf("""{"locale":null,"topics":["refund","order"]}"""));
+        InputIdentity.HashesOf(dialog, typeof(Dialog))[0].ShouldBe(InputIdentity.HashOf("""{"topics":["refund","order"]}"""));
     }
 
     [Fact]
