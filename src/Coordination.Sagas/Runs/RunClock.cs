@@ -37,7 +37,7 @@ internal static class RunClock
             return null;
         var since = run.StoodUntil ?? run.StartedAt;
         var deadline = run.DeadlineAt + stops.PauseDuration(since, now);
-        // An outage has delayed the timer of a deadline that passed before the stop. Time in advance would revive the run.
+        // After an outage, the deadline may have passed before the stop began. Adding Ahead to it would let the run continue.
         var isOverdue = deadline < now && run is { IsTerminal: false, Ending: null or { WindowEndsAt: null } };
         var goesOn = stops.AreInForce(now) && !isOverdue;
         var until = goesOn && (since > now || deadline < now + Ahead) ? now + Ahead : now;
