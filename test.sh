@@ -142,6 +142,8 @@ results=$PWD/artifacts/test-results
 run=$PWD/artifacts/bin/Coordination.TestRun/release/Coordination.TestRun
 python=${COORDINATION_PYTHON:-$PWD/artifacts/python/bin/python}
 sdk_node=${COORDINATION_NODE:-$PWD/artifacts/node/bin/node}
+# The SDKs' tests start the command dozens of times, and this copy has the assemblies that were compiled ahead of time.
+sdk_tool=$PWD/artifacts/bin/Coordination.Gateway.Tests/release/coordination
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 # MSBuild's own processes end with this script.
 export MSBUILDDISABLENODEREUSE=1
@@ -334,15 +336,18 @@ compile() {
     share_compiled
 }
 
-# What was compiled ahead of time for the fault suites spares the other tests the same work. The tests of packages and of compatibility keep the assemblies
-# that users get. The next build puts them back everywhere.
+# What was compiled ahead of time for the fault suites spares the other tests, and the programs that they start, the same work. What is packed, and the tests
+# of packages, contracts and compatibility, keep the product's own assemblies as users get them. The next build puts all assemblies back.
 share_compiled() {
-    local node=artifacts/bin/Coordination.Faults.Node compiled name other
+    local node=artifacts/bin/Coordination.Faults.Node compiled name other project
     [ -e $node/ahead/done ] || return 0
     for compiled in "$node"/ahead/*.dll; do
         name=${compiled##*/}
-        for other in artifacts/bin/{*.Tests,Coordination.Faults.Sink}/release/"$name"; do
-            case $other in *.Packages.Tests/* | *.Compatibility.Tests/* | *.Contracts.Tests/*) continue ;; esac
+        for other in artifacts/bin/*/release/"$name"; do
+            project=${other#artifacts/bin/}
+            project=${project%%/*}
+            [ "$project" != Coordination.Faults.Node ] || continue
+            if [[ $name = Coordination.* && (-d src/$project || $project =~ \.(Packages|Compatibility|Contracts)\.Tests$) ]]; then continue; fi
             if [ -e "$other" ] && cmp -s "$other" "$node/release/$name"; then ln -f "$compiled" "$other"; fi
         done
     done
@@ -352,12 +357,12 @@ test_page() { step page npm --prefix src/Coordination.Monitor/web test; }
 
 test_python() (
     cd sdks/python
-    export COORDINATION_BIN=$OLDPWD/artifacts/bin/Coordination.Host/release/coordination
+    export COORDINATION_BIN=$sdk_tool
     step python-tests "$python" -m pytest
 )
 test_typescript() (
     PATH=$(dirname "$sdk_node"):$PATH
-    export COORDINATION_BIN=$PWD/artifacts/bin/Coordination.Host/release/coordination
+    export COORDINATION_BIN=$sdk_tool
     step typescript-tests npm --prefix sdks/typescript test
 )
 

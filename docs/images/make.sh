@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Makes the pictures of the monitor: docs/images/make.sh. With the argument `transcript`, it makes only that one.
+# The browser test When_voters_err_together writes independence.png to the folder that COORDINATION_MONITOR_SHOTS names.
 # Needs curl and Chromium (COORDINATION_CHROMIUM, or on the PATH).
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)

@@ -1,5 +1,13 @@
 -- Generated from a migrated database by the test The_schema_folder. Do not edit or run it: see CONTRIBUTING.md.
 
+CREATE TABLE coordination.admission_erased_spend (
+    day timestamp with time zone NOT NULL,
+    tenant text NOT NULL,
+    caller text NOT NULL,
+    usd bigint NOT NULL,
+    CONSTRAINT admission_erased_spend_pkey PRIMARY KEY (day, tenant, caller)
+);
+
 CREATE TABLE coordination.admission_limit (
     id text NOT NULL,
     max_runs integer,
@@ -96,7 +104,9 @@ BEGIN
                 OR EXISTS (SELECT FROM coordination.run_join j WHERE j.run_id = of_run AND of_scope IS NOT NULL)
                 OR EXISTS (SELECT FROM coordination.run_scope s WHERE s.tenant = of_tenant AND s.requester = of_requester AND s.scope = of_scope)
                 THEN 'admitted'
-            WHEN most_usd IS NOT NULL AND most_usd <= (SELECT sum(d.usd) FROM coordination.spend_day d
+            WHEN most_usd IS NOT NULL AND most_usd <= (SELECT sum(d.usd) FROM (SELECT day, tenant, requester, usd FROM coordination.spend_day
+                UNION ALL SELECT e.day, e.tenant, of_requester, e.usd FROM coordination.admission_erased_spend e
+                WHERE e.caller = encode(sha256(convert_to(of_requester, 'UTF8')), 'hex')) d
                 WHERE d.day = date_trunc('day', statement_timestamp(), 'UTC') AND d.tenant = of_tenant AND d.requester = of_requester) THEN 'spending'
             WHEN most_runs <= (SELECT count(*) FROM (SELECT FROM coordination.admission_slot s
                 WHERE s.bucket = of_bucket AND s.team IN ('', caller) LIMIT COALESCE(most_runs, 0)) AS taken) THEN 'runs' END;

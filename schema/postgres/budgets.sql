@@ -246,7 +246,20 @@ BEGIN
             WHEN b.spent_usd + greatest(usd, 1) > b.limit_usd OR b.spent_tokens + greatest(tokens, CASE WHEN b.limit_tokens = 0 THEN 1 END) > b.limit_tokens THEN b.mode
             WHEN usd IS NULL AND b.limit_tokens IS NULL THEN b.mode || '-unpriced'
             WHEN b.spent_usd + b.reserved_usd + usd > b.limit_usd OR b.spent_tokens + b.reserved_tokens + tokens > b.limit_tokens THEN 'reserved' END AS why
-        FROM coordination.budget b WHERE b.id = ANY (covering)) AS judged
+        FROM (WITH RECURSIVE tree (id) AS (
+            SELECT claim.run_id UNION SELECT c.run_id FROM tree JOIN coordination.run_chain c ON c.origin_run_id = tree.id AND c.kind <> 'detached'),
+          ended AS MATERIALIZED (
+            SELECT s.* FROM coordination.spend s WHERE NOT s.settled AND s.state = 'ended' AND s.run_id IN (SELECT id FROM tree))
+        SELECT a.id, a.mode, a.revision, a.limit_usd, a.limit_tokens, a.period_end, a.unknown_calls + late.unknown_calls AS unknown_calls,
+            (a.spent_usd + late.spent_usd)::bigint AS spent_usd, (a.spent_tokens + late.spent_tokens)::bigint AS spent_tokens,
+            a.reserved_usd - late.reserved_usd AS reserved_usd, a.reserved_tokens - late.reserved_tokens AS reserved_tokens
+        FROM coordination.budget a CROSS JOIN LATERAL (
+            SELECT coalesce(sum(coalesce(s.usd, s.charged_usd)), 0) AS spent_usd, coalesce(sum(coalesce(s.tokens, s.charged_tokens)), 0) AS spent_tokens,
+                coalesce(sum(s.charged_usd), 0) AS reserved_usd, coalesce(sum(s.charged_tokens), 0) AS reserved_tokens,
+                count(*) FILTER (WHERE coalesce(s.usd, s.charged_usd) IS NULL OR s.accuracy = 'at-least') AS unknown_calls
+            FROM ended s WHERE (a.period IS NULL OR s.at >= a.period_start)
+                AND COALESCE(a.id = ANY (string_to_array(s.budgets, ' ')), a.period IS NULL)) AS late
+        WHERE a.id = ANY (covering)) AS b) AS judged
     WHERE judged.why IS NOT NULL ORDER BY judged.why COLLATE "C", judged.id LIMIT 1;
     IF FOUND THEN
         IF refusal.why <> 'reserved' THEN

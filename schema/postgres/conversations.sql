@@ -16,6 +16,7 @@ CREATE TABLE coordination.conversation (
     created_at timestamp with time zone NOT NULL,
     active_at timestamp with time zone NOT NULL,
     budget text,
+    late_notes text,
     CONSTRAINT conversation_pkey PRIMARY KEY (id)
 );
 CREATE INDEX ix_conversation_active_at ON coordination.conversation USING btree (active_at);
@@ -267,6 +268,30 @@ BEGIN
     RETURN QUERY SELECT t.conversation_id, t.number, t.run_id, t.message_id, t.status, t.input, t.reply, t.sent_at, t.ended_at, own.settled_turn
         FROM coordination.conversation_turn t WHERE t.conversation_id = own.id AND t.number > above AND t.number < below
         ORDER BY t.number LIMIT least(most, 1000);
+END $function$;
+
+CREATE OR REPLACE FUNCTION coordination.conversation_release(of_tenant text, of_type text, of_key text, of_message text)
+ RETURNS boolean
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+DECLARE
+    own uuid;
+    rejected uuid;
+    renamed uuid := gen_random_uuid();
+BEGIN
+    PERFORM coordination.require_right('INSERT', 'conversation_turn');
+    SELECT c.id INTO own FROM coordination.conversation c
+    WHERE c.tenant = of_tenant AND c.team = coordination.conversation_owner(of_tenant) AND c.agent_type = of_type AND c.key = of_key FOR UPDATE;
+    SELECT t.run_id INTO rejected FROM coordination.conversation_turn t
+    WHERE t.conversation_id = own AND t.message_id = of_message AND t.status = 'rejected';
+    IF NOT FOUND THEN
+        RETURN FALSE;
+    END IF;
+    UPDATE coordination.conversation_turn t SET run_id = renamed, message_id = left(of_message, 150) || ' (' || renamed || ')' WHERE t.run_id = rejected;
+    UPDATE coordination.run_rejection r SET run_id = renamed WHERE r.run_id = rejected;
+    RETURN TRUE;
 END $function$;
 
 CREATE OR REPLACE FUNCTION coordination.conversation_send(of_tenant text, of_type text, of_key text, of_message text, nonce uuid, new_input text, new_labels text[], OUT outcome text, OUT of_conversation uuid, OUT of_run uuid, OUT all_labels text)

@@ -1,5 +1,11 @@
 -- Generated from a migrated database by the test The_schema_folder. Do not edit or run it: see CONTRIBUTING.md.
 
+CREATE TABLE coordination.refused_run (
+    id uuid NOT NULL,
+    at timestamp with time zone NOT NULL,
+    CONSTRAINT refused_run_pkey PRIMARY KEY (id)
+);
+
 CREATE TABLE coordination.run (
     run_id uuid NOT NULL,
     version integer NOT NULL,
@@ -205,6 +211,12 @@ FROM coordination.whole_run r CROSS JOIN LATERAL (
 WHERE (SELECT left(CAST(SESSION_USER AS text), 5) <> 'team-')
     OR r.tenant = (SELECT t.tenant FROM coordination.team t WHERE 'team-' || t.name = SESSION_USER AND t.for_people);
 
+CREATE OR REPLACE VIEW coordination.own_answer WITH (security_barrier) AS
+SELECT r.run_id, c.key AS step_id, a.key AS name, a.value::text AS body
+FROM coordination.whole_run r CROSS JOIN LATERAL json_each(r.content::json) AS c CROSS JOIN LATERAL json_each(c.value -> 'answers') AS a
+WHERE r.tenant = (SELECT t.tenant FROM coordination.team t WHERE 'team-' || t.name = SESSION_USER AND t.for_people)
+    AND c.value -> 'answers' IS NOT NULL;
+
 CREATE OR REPLACE VIEW coordination.own_child_run WITH (security_barrier) AS
 SELECT c.run_id, c.parent_run_id, c.root_run_id FROM coordination.run_child c JOIN coordination.run r ON r.run_id = c.run_id
 WHERE r.tenant = (SELECT t.tenant FROM coordination.team t WHERE 'team-' || t.name = SESSION_USER AND t.for_people);
@@ -233,6 +245,10 @@ SELECT j.run_id, r.tenant, lower(r.status) AS status, r.reason, r.failed_step, r
                 json_array_elements_text(s.step -> 'missing') WITH ORDINALITY AS w(what, place)
            ORDER BY s.place, w.place LIMIT 100) m) END AS missing
 FROM coordination.run_join j JOIN coordination.whole_run r ON r.run_id = j.joined_run_id WHERE ((SELECT left(CAST(SESSION_USER AS text), 5) <> 'team-') OR strpos(r.watched_by, chr(10) || SESSION_USER || chr(10)) > 0);
+
+CREATE OR REPLACE VIEW coordination.retired_run AS
+SELECT id FROM coordination.erasure
+UNION ALL SELECT r.id FROM coordination.refused_run r WHERE NOT EXISTS (SELECT FROM coordination.erasure e WHERE e.id = r.id);
 
 CREATE OR REPLACE VIEW coordination.whole_run AS
 SELECT r.run_id, r.version, r.status, r.tenant, r.requester, r.business_scope, r.name, r.plan_hash, r.plan,
@@ -267,6 +283,53 @@ BEGIN
     IF NOT FOUND AND EXISTS (SELECT FROM coordination.run_reservation r
         WHERE r.run_id = of_run AND r.team = caller AND r.refusals = refused AND r.plan_hash <> of_plan) THEN
         RAISE EXCEPTION 'run_reservation: the id is reserved for another plan';
+    END IF;
+END $function$;
+
+CREATE OR REPLACE FUNCTION coordination.run_acts(of_run uuid)
+ RETURNS TABLE(run_id uuid, step_id text, tool text, effect_key text, scope text, class text, status text, path text, reverses text, is_cleaned_up boolean)
+ LANGUAGE plpgsql
+ STABLE SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET jit TO 'off'
+AS $function$
+DECLARE
+    is_team boolean := left(CAST(SESSION_USER AS text), 5) = 'team-';
+    ids uuid[];
+    paths text[];
+    reversed text[];
+BEGIN
+    PERFORM coordination.require_right('SELECT', 'own_run');
+    IF is_team AND NOT EXISTS (SELECT FROM coordination.run r
+        WHERE r.run_id = of_run AND strpos(r.watched_by, chr(10) || SESSION_USER || chr(10)) > 0) THEN
+        RETURN;
+    END IF;
+    WITH RECURSIVE tree (id, path, reverses) AS (
+        SELECT of_run, ''::text, NULL::text
+        UNION ALL
+        SELECT r.run_id, t.path || t.id || ':' || r.parent_step_id || '/', COALESCE(t.reverses,
+            CASE WHEN 'compensation' = ANY (string_to_array(r.budgets, ' ')) AND ('compensation' = ANY (string_to_array(p.budgets, ' '))) IS NOT TRUE
+                THEN t.path || t.id || ':' || r.parent_step_id || '/' END)
+        FROM tree t JOIN coordination.run_child c ON c.parent_run_id = t.id JOIN coordination.run r ON r.run_id = c.run_id
+        LEFT JOIN coordination.run p ON p.run_id = t.id WHERE r.run_id <> of_run)
+    SELECT array_agg(t.id), array_agg(t.path), array_agg(t.reverses) INTO ids, paths, reversed FROM tree t;
+
+    RETURN QUERY SELECT c.run_id, NULL::text, NULL::text, NULL::text, NULL::text, NULL::text, NULL::text, ''::text, NULL::text, FALSE
+    FROM coordination.run_chain c WHERE c.origin_run_id = ANY (ids) AND c.kind = 'detached' ORDER BY c.at DESC LIMIT 10000;
+    -- A host that only orchestrates runs need not have the workers' tables.
+    IF to_regclass('coordination.effect') IS NOT NULL THEN
+        RETURN QUERY
+        SELECT e.run_id, e.step_id::text, e.tool::text, CASE WHEN NOT is_team THEN e.effect_key::text END, CASE WHEN NOT is_team THEN e.scope::text END,
+            e.class::text, e.status::text, t.path || t.id || ':' || e.step_id || '/',
+            COALESCE(t.reverses, CASE WHEN e.compensating THEN t.path || t.id || ':' || e.step_id || '/' END), 'clean-up-completed' = ANY (h.types)
+        FROM unnest(ids, paths, reversed) AS t (id, path, reverses) JOIN coordination.effect e ON e.run_id = t.id AND e.run_id = ANY (ids)
+        LEFT JOIN (SELECT x.run_id, x.step_id, array_agg(x.type::text) AS found FROM coordination.run_history x
+            WHERE x.run_id = ANY (ids) AND x.type IN ('clean-up-completed', 'step-reversed', 'step-compensated') GROUP BY x.run_id, x.step_id) AS events
+            ON events.run_id = e.run_id AND events.step_id = e.step_id
+        CROSS JOIN LATERAL (SELECT COALESCE(events.found, '{}') AS types) AS h
+        WHERE e.class <> 'pure' AND e.status NOT IN ('failed', 'retryable', 'notdone') AND 'step-reversed' <> ALL (h.types)
+            AND ((e.compensating AND t.reverses IS NULL) OR 'step-compensated' <> ALL (h.types))
+        ORDER BY t.reverses IS NOT NULL OR e.compensating, e.created_at DESC, e.effect_key DESC LIMIT 10000;
     END IF;
 END $function$;
 

@@ -1,5 +1,13 @@
 -- Generated from a migrated database by the test The_schema_folder. Do not edit or run it: see CONTRIBUTING.md.
 
+CREATE TABLE admission_erased_spend (
+    day INTEGER NOT NULL,
+    tenant TEXT NOT NULL,
+    caller TEXT NOT NULL,
+    usd INTEGER NOT NULL,
+    PRIMARY KEY (day, tenant, caller)
+);
+
 CREATE TABLE admission_limit (
     id TEXT NOT NULL PRIMARY KEY,
     max_runs INTEGER,

@@ -15,7 +15,8 @@ CREATE TABLE conversation (
     labels TEXT NOT NULL DEFAULT '[]',
     created_at INTEGER NOT NULL,
     active_at INTEGER NOT NULL,
-    budget TEXT
+    budget TEXT,
+    late_notes TEXT
 );
 CREATE INDEX ix_conversation_active_at ON conversation (active_at);
 CREATE UNIQUE INDEX ix_conversation_key ON conversation (tenant, team, agent_type, key);

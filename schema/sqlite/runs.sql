@@ -1,5 +1,10 @@
 -- Generated from a migrated database by the test The_schema_folder. Do not edit or run it: see CONTRIBUTING.md.
 
+CREATE TABLE refused_run (
+    id TEXT NOT NULL PRIMARY KEY,
+    at INTEGER NOT NULL
+);
+
 CREATE TABLE "run" (
     "run_id" TEXT NOT NULL CONSTRAINT "pk_run" PRIMARY KEY,
     "version" INTEGER NOT NULL,
@@ -218,6 +223,9 @@ SELECT j.run_id, r.tenant, lower(r.status) AS status, r.reason, r.failed_step, r
        CASE WHEN r.ended_at IS NOT NULL AND instr(r.steps, '"missing":') > 0 THEN (SELECT json_group_array(m.entry) FROM (
            SELECT (s.value ->> 'id') || ': ' || w.value AS entry FROM json_each(r.steps) s, json_each(s.value, '$.missing') w
            ORDER BY s.key, w.key LIMIT 100) m) END AS missing FROM run_join j JOIN whole_run r ON r.run_id = j.joined_run_id;
+
+CREATE VIEW retired_run AS
+SELECT id FROM erasure UNION ALL SELECT r.id FROM refused_run r WHERE NOT EXISTS (SELECT 1 FROM erasure e WHERE e.id = r.id);
 
 CREATE VIEW whole_run AS
 SELECT r.run_id, r.version, r.status, r.tenant, r.requester, r.business_scope, r.name, r.plan_hash, r.plan,

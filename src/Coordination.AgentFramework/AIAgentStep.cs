@@ -42,6 +42,7 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
         ArgumentNullException.ThrowIfNull(input);
         ArgumentNullException.ThrowIfNull(context);
         context.SessionIfAny?.Swallowed.IncludesFinalFailures = true;
+        context.SessionIfAny?.Failures.RequiresDeclarations = true;
         var agent = factory.Create(context);
         var conversation = context.IsInConversation
             ? new ConversationSession(agent, context.Conversation, context.SessionIfAny!.Conversations.Stored)

@@ -91,6 +91,7 @@ public static class ClientServiceCollectionExtensions
             all.GetRequiredService<EndsHere>()
         )
         {
+            ReusesRejectedIds = ProgramDefaults.Of(all).ReusesRejectedIds,
             Checks = ChecksOf(all),
         });
         services.TryAddSingleton<BodyStore>();
@@ -106,7 +107,14 @@ public static class ClientServiceCollectionExtensions
         )
         {
             Checks = ChecksOf(all),
+            RequiresConfirmedAnswers = ProgramDefaults.Of(all).RequiresConfirmedAnswers,
         });
+        services.TryAddSingleton(all => new PeopleInbox(
+            all.GetRequiredService<IUnitOfWorkFactory>(),
+            all.GetRequiredService<RunClient>(),
+            all.GetRequiredService<BallotClient>(),
+            all.GetRequiredService<TimeProvider>()
+        ));
         services.TryAddSingleton<BudgetClient>();
         services.TryAddSingleton(all => new AdmissionClient(all.GetRequiredService<IUnitOfWorkFactory>()));
         services.TryAddSingleton<PriceClient>();

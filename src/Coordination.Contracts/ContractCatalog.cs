@@ -28,6 +28,7 @@ public static class ContractCatalog
             Describe<RunRejected>(),
             Describe<CancelRun>(),
             Describe<UndoRun>(),
+            Describe<RecordReversal>(),
             Describe<SendRunMessage>(),
             Describe<RunMessageRefused>(),
             Describe<RunCompleted>(),

@@ -12,6 +12,7 @@ namespace Coordination.Contracts;
 [JsonSerializable(typeof(RunRejected))]
 [JsonSerializable(typeof(CancelRun))]
 [JsonSerializable(typeof(UndoRun))]
+[JsonSerializable(typeof(RecordReversal))]
 [JsonSerializable(typeof(SendRunMessage))]
 [JsonSerializable(typeof(RunMessageRefused))]
 [JsonSerializable(typeof(RunCompleted))]

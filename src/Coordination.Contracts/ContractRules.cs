@@ -36,6 +36,9 @@ public static class ContractRules
             case UndoRun m:
                 RunRules.Check(m, findings);
                 break;
+            case RecordReversal m:
+                RunRules.Check(m, findings);
+                break;
             case SendRunMessage m:
                 RunRules.Check(m, findings);
                 break;

@@ -23,6 +23,7 @@ public static class MessageRights
             Of<RunRejected>(MessageSenders.Host, MessageReceiver.Everyone),
             Of<CancelRun>(MessageSenders.Submitter | MessageSenders.Person, MessageReceiver.Runs),
             Of<UndoRun>(MessageSenders.Person, MessageReceiver.Runs),
+            Of<RecordReversal>(MessageSenders.Person, MessageReceiver.Runs),
             Of<SendRunMessage>(MessageSenders.Submitter | MessageSenders.Person, MessageReceiver.Runs),
             Of<RunMessageRefused>(MessageSenders.Host, MessageReceiver.Everyone),
             Of<RunCompleted>(MessageSenders.Host, MessageReceiver.Everyone),

@@ -55,7 +55,7 @@ public sealed class CoordinationOptions
     /// <summary>The limits and defaults of runs, if this process hosts them. Loops are held and schemas are strict. Section <c>Coordination:Runs</c>.</summary>
     public RunsOptions Runs { get; } = new() { Loops = LoopPolicy.Hold, StrictSchemas = true };
 
-    /// <summary>The voters and policies of ballots, if this process hosts them.</summary>
+    /// <summary>The voters and policies of ballots, if this process hosts them. Those in the file <c>Coordination:ConsensusFile</c> are added.</summary>
     public ConsensusOptions Consensus { get; } = new();
 
     /// <summary>Configures what these options lack, after they have been applied. A client has no engine, and does not call it.</summary>

@@ -1,4 +1,5 @@
 using Coordination.Persistence;
+using Coordination.Sagas.Consensus;
 using Microsoft.Extensions.Configuration;
 using Npgsql;
 
@@ -8,7 +9,6 @@ namespace Coordination.Hosting;
 internal sealed class HostingSettings
 {
     private const string Role = "Coordination:Role";
-    private const string ConsensusFile = "Coordination:ConsensusFile";
 
     private readonly List<string> problems = [];
     private readonly IConfiguration configuration;
@@ -121,11 +121,10 @@ internal sealed class HostingSettings
             problems.Add($"CoordinationOptions.Role is {Options.Role}: it must be Everything, Host, Worker or Client.");
         }
 
-        if (Options.HostsRuns && !string.IsNullOrEmpty(configuration[ConsensusFile]))
+        if (Options.HostsRuns && Given(nameof(ConsensusFile)) is { } file)
         {
-            problems.Add(
-                $"Only `coordination host` reads {ConsensusFile}. If that is the host, set {Role}=Worker. "
-                    + "Otherwise remove the setting, and add the voters and policies to CoordinationOptions.Consensus."
+            problems.AddRange(
+                ConsensusFile.Read(file, Options.Consensus).Select(fault => $"{section.Path}:{nameof(ConsensusFile)}: {fault}")
             );
         }
 

@@ -6,7 +6,7 @@ namespace Coordination.Hosting;
 internal static class SettingKeys
 {
     // The tool reads the same environment and the same appsettings.json.
-    private static readonly string[] OfTool = ["Urls", "LogFormat", "ConsensusFile", "Monitor", "Worker", "Mcp"];
+    private static readonly string[] OfTool = ["Urls", "LogFormat", "Monitor", "Worker", "Mcp"];
 
     public static IReadOnlyList<string> OfApplication { get; } =
     [
@@ -20,6 +20,7 @@ internal static class SettingKeys
         "Runs",
         "Outbox",
         "Guard",
+        "ConsensusFile",
     ];
 
     public static bool IsKnown(string key) => OfApplication.Concat(OfTool).Contains(key, StringComparer.OrdinalIgnoreCase);

@@ -26,6 +26,7 @@ public sealed class Access_to_the_api(Shop shop)
             // A run and a turn have different step ids.
             ("answerQuestion", AnswerTo("call"), 404),
             ("answerQuestion", AnswerTo("support"), 404),
+            ("answerBallot", new { ballotId = Guid.NewGuid(), option = "yes" }, 404),
             ("sendMessage", new { name = "note" }, 404),
             ("cancelRun", null, 404),
             ("listTurns", null, 200),

@@ -169,6 +169,7 @@ internal static class BallotSamples
                 Option = "refund",
                 OpeningHash = "9f86d081884c7d65",
                 Detail = "by votes",
+                Missing = ["the vote of goodwill, which could not vote (RATE_LIMITED)"],
             }
         );
         var answer = new AnswerBallot { BallotId = Ballot, AnsweredBy = "ada" };

@@ -113,6 +113,8 @@ public static class SampleMessages
         );
         var undo = new UndoRun { RunId = Run, RequestedBy = "ada" };
         yield return (undo, undo with { Note = "Der Anbieter hat nichts gebucht." });
+        var reversal = new RecordReversal { RunId = Run, RequestedBy = "ada" };
+        yield return (reversal, reversal with { StepId = "refund", Note = "Per Überweisung erstattet.", Only = "own-effects" });
         var message = new SendRunMessage
         {
             RunId = Run,
@@ -202,6 +204,7 @@ public static class SampleMessages
             Id = "refund",
             AgentType = "refund",
             Contract = "refund.v1",
+            OmittedInput = JsonElement.Parse("""{"/currency":"EUR"}"""),
             Input = Json("""{"reason":"late delivery"}"""),
             InputFrom = new Dictionary<string, string> { ["category"] = "classify#/category", ["ticket"] = "classify" },
             DependsOn = ["classify"],
@@ -305,6 +308,7 @@ public static class SampleMessages
                 RootRunId = OtherRun,
                 Attempt = 2,
                 Contract = "refund.v1",
+                OmittedInput = JsonElement.Parse("""{"/currency":"EUR"}"""),
                 Input = Json("""{"amountCents":1250}"""),
                 Answers = new Dictionary<string, JsonElement> { ["approve"] = Json("true") },
                 Decision = new StepDecision { BallotId = OtherRun, Option = "refund" },
@@ -462,6 +466,8 @@ public static class SampleMessages
                 Priority = "high",
                 FairnessKey = "acme",
                 Contract = "refund.v1",
+                OmittedInput = JsonElement.Parse("""{"/currency":"EUR"}"""),
+                RequestedAfterAttempt = 1,
             }
         );
         var compensated = new StepCompensated

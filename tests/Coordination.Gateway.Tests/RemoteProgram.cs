@@ -70,6 +70,8 @@ internal sealed class RemoteProgram(Child process, ProgramConnection connection)
             Logger = NullLogger.Instance,
         };
 
+    public AgentOptions OptionsOf(string agentType) => agents.Single(agent => agent.Type == agentType).Options;
+
     /// <summary>Returns the agent's output as JSON, or throws its failure or the signal that suspends it.</summary>
     public Task<string> ExecuteAsync(string agentType, object input, Execution execution) =>
         execution.ExecuteAsync(async () =>

@@ -7,12 +7,13 @@ namespace Coordination.Gateway.Tests;
 /// <param name="Interpreter">The command that serves <c>interpreter.v1</c>, which executes random programs.</param>
 /// <param name="Agents">The command that serves the fixed agents <c>caller.v1</c> and <c>counter.v1</c>.</param>
 /// <param name="Models">The command that serves <c>asker.v1</c>, <c>impatient.v1</c> and <c>talker.v1</c>, which use the providers' clients.</param>
-internal sealed record Sdk(string Name, string[] Interpreter, string[] Agents, string[] Models)
+/// <param name="Differential">The command that serves <c>differential.v1</c>, which executes source text with and without the engine.</param>
+internal sealed record Sdk(string Name, string[] Interpreter, string[] Agents, string[] Models, string[] Differential)
 {
     private static readonly Sdk[] All =
     [
-        new("python", Python("interpreter.py"), Python("agents.py"), Python("models.py")),
-        new("typescript", TypeScript("interpreter.ts"), TypeScript("agents.ts"), TypeScript("models.ts")),
+        new("python", Python("interpreter.py"), Python("agents.py"), Python("models.py"), Python("differential.py")),
+        new("typescript", TypeScript("interpreter.ts"), TypeScript("agents.ts"), TypeScript("models.ts"), TypeScript("differential.ts")),
     ];
 
     /// <summary>For each agent framework, the command that serves <c>clerk.v1</c>.</summary>

@@ -135,7 +135,7 @@ public sealed partial class What_a_team_may_do(Street street)
         var hash = System.Security.Cryptography.SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(string.Concat(TeamGrants.Rights(team))));
 
         (TableRights.Revision, Convert.ToHexStringLower(hash)[..12]).ShouldBe(
-            (4, "1694148b3cc7"),
+            (5, "6cf16af32377"),
             "raise TableRights.Revision, then copy both values"
         );
     }

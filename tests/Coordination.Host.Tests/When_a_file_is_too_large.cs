@@ -1,5 +1,4 @@
 using System.Text;
-using Coordination.Host.Ballots;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Settings;
 using Coordination.Sagas.Consensus;

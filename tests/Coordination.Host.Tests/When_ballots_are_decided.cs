@@ -64,6 +64,12 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
         (await AskAsync($"ballots show {ballot}")).Out.ShouldContain("reported afterwards: review was right");
         await RefusedAsync($"answer {ballot} review --note {new string('x', 501)}", ExitCode.Usage, "--note must have 1 to 500 characters");
 
+        (await AskAsync($"ballots answer {ballot} refund --by ada")).ExitCode.ShouldBe(ExitCode.Ok);
+        var measured = (await AskAsync("ballots independence")).Out;
+        measured.ShouldContain("100.0 % [20.7, 100.0]");
+        measured.ShouldContain("too few ballots");
+        (await AskAsync("ballots independence --policy other --json")).Json.GetProperty("policies").GetArrayLength().ShouldBe(0);
+
         // The expert was right, and a policy that needs everybody would have left it to people, too.
         var policy = Path.GetTempFileName();
         await File.WriteAllTextAsync(policy, """{ "rule": "unanimity" }""", Cancel);

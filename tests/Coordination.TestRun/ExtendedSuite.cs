@@ -94,7 +94,13 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
             "sdks",
             "2,000 random programs in each SDK, killed and frozen gateways and programs, and the gateway's benchmark",
             [
-                Classes("Gateway", "Any_program_in_an_SDK", "When_a_process_fails_around_a_call", "What_the_gateway_costs")
+                Classes(
+                        "Gateway",
+                        "Any_program_in_an_SDK",
+                        "Any_ordinary_code",
+                        "When_a_process_fails_around_a_call",
+                        "What_the_gateway_costs"
+                    )
                     .With(TestSize.Variable, "2000"),
             ]
         ),

@@ -1,7 +1,15 @@
+import json
 import os
+from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
+from jsonschema import Draft202012Validator  # type: ignore[import-untyped]
+
+from coordination._worker import Worker
+
+SCHEMA = json.loads((Path(__file__).parents[3] / "docs/reference/gateway-protocol.json").read_text())
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
@@ -9,6 +17,28 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
     reporter = session.config.pluginmanager.get_plugin("terminalreporter")
     if reporter and reporter.stats.get("skipped"):
         session.exitstatus = pytest.ExitCode.TESTS_FAILED
+
+
+@pytest.fixture(autouse=True)
+def protocol(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    """Every message of the SDK, and of a real gateway, fits the published schema."""
+    messages: list[tuple[str, Any]] = []
+    write, handle = Worker._write, Worker._handle
+
+    def writing(worker: Worker, line: bytes) -> None:
+        messages.append(("fromProgram", json.loads(line)))
+        write(worker, line)
+
+    def handling(worker: Worker, message: dict[str, Any]) -> None:
+        messages.append(("fromGateway", dict(message)))
+        handle(worker, message)
+
+    monkeypatch.setattr(Worker, "_write", writing)
+    if "tool" in request.fixturenames:
+        monkeypatch.setattr(Worker, "_handle", handling)
+    yield
+    for sender, message in messages:
+        assert Draft202012Validator(SCHEMA | {"anyOf": [{"$ref": f"#/$defs/{sender}"}]}).is_valid(message), message
 
 
 @pytest.fixture

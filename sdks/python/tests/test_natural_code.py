@@ -8,7 +8,7 @@ import pytest
 from pydantic import BaseModel
 
 from coordination import Context, agent
-from coordination.testing import RunFailed, TestHost
+from coordination.testing import TestHost
 
 pytestmark = pytest.mark.usefixtures("tool")
 
@@ -33,11 +33,6 @@ async def escalate(job: Job, ctx: Context) -> list[int]:
     return [before, await ctx.read("status", job, status, returns=int)]
 
 
-@agent("listen.v1")
-async def listen(job: Job, ctx: Context) -> None:
-    await ctx.receive("job", Job, timeout=60)
-
-
 def test_an_equal_read_is_made_again_and_a_question_replaces_one_that_has_lost_a_race() -> None:
     with TestHost([escalate]) as host:
         run = host.submit(escalate, Job(number=7))
@@ -47,12 +42,3 @@ def test_an_equal_read_is_made_again_and_a_question_replaces_one_that_has_lost_a
         host.answer(run, "boss", True)
 
         assert host.run_to_end(run) == [1, 2]
-
-
-def test_a_malformed_message_is_named_with_its_fault() -> None:
-    with TestHost([listen]) as host:
-        run = host.submit(listen, Job(number=7))
-        host.send(run, "job", {"number": "seven"})
-
-        with pytest.raises(RunFailed, match="CONTRACT_INVALID, A value does not fit Job: /number: int_parsing"):
-            host.run_to_end(run)

@@ -7,6 +7,7 @@ import { INEXACT, type JsonObject } from './json.ts'
 import type { StartMessage } from './protocol.ts'
 import { parseOutput, parseRecorded } from './recorded.ts'
 import { jsonSchemaOf, parse, SchemaError, type Schema } from './schema.ts'
+import { restore } from './values.ts'
 
 /** An option without a comment means the same as the .NET option of that name. */
 export interface AgentOptions<In = unknown, Out = unknown, Given = In, Returned = Out> {
@@ -113,5 +114,6 @@ function checked<T>(validate: () => T, failure: (message: string) => Error): T {
 }
 
 function pastEffect(wire: unknown): PastEffect {
-  return { major: 1, inDoubt: false, ...(wire as Pick<PastEffect, 'tool' | 'key'>) }
+  const effect = { major: 1, inDoubt: false, ...(wire as Pick<PastEffect, 'tool' | 'key' | 'result'>) }
+  return 'result' in effect ? { ...effect, result: restore(effect.result) } : effect
 }

@@ -9,10 +9,12 @@ import type { Plain } from './json.ts'
 import { modelOptions, type ModelOptions } from './models.ts'
 import type { StartMessage } from './protocol.ts'
 import { parseRecorded } from './recorded.ts'
+import { afterEffect, checking, read } from './results.ts'
 import { jsonSchemaOf, readingSchemas, type Schema } from './schema.ts'
 import { currentFlow, currentScope, flows, mistake, type Scope } from './scope.ts'
+import { numberOf } from './thrown.ts'
 import { timeout } from './timeout.ts'
-import { toolCaller, type ToolOptions } from './tools.ts'
+import { toolCaller, type ToolCall, type ToolOptions } from './tools.ts'
 
 /** A message that was sent to the run. */
 export interface Message<T> {
@@ -49,6 +51,8 @@ export interface AskOptions<Answer> {
   default?: { afterMs: number; answer: Answer }
 }
 
+export const contexts = new WeakMap<StartMessage, Context>()
+
 /** One execution of a step. What it returns is recorded, and a replay gets the same values in the same order. */
 export class Context {
   readonly runId: string
@@ -77,6 +81,12 @@ export class Context {
     this.fencingToken = start.fencingToken ?? undefined
     this.traceparent = start.traceparent ?? undefined
     this.isInConversation = Boolean(start.conversation)
+    contexts.set(start, this)
+  }
+
+  /** Whether an earlier execution has run this code already. Use it for logs and metrics, never to choose a call. */
+  get isReplaying(): boolean {
+    return this.#scope.isReplaying
   }
 
   /** Aborted when this execution, the enclosing effect or the enclosing `timeout` is ended. */
@@ -116,11 +126,8 @@ export class Context {
   ): Promise<NoInfer<Result>> {
     return this.#awaited('effect', async scope => {
       const members = { tool: toolMembers(name, effectClass, options), args: argumentsOf(args), probe: probe && true, decision }
-      return parseRecorded(
-        returns,
-        await scope.request('effect', members, { functions: functionsOf(call, probe) }),
-        `The result of '${name}'`,
-      )
+      const recorded = await scope.request('effect', members, { functions: functionsOf(call, probe) })
+      return afterEffect(scope, () => parseRecorded(returns, read(scope, recorded), `The result of '${name}'`))
     })
   }
 
@@ -133,7 +140,8 @@ export class Context {
   ): Promise<NoInfer<Result>> {
     return this.#awaited('read', async scope => {
       const members = { tool: toolMembers(name, 'pure', options), args: argumentsOf(args) }
-      return parseRecorded(returns, await scope.request('read', members, { functions: functionsOf(call) }), `The result of '${name}'`)
+      const recorded = await scope.request('read', members, { functions: functionsOf(call) })
+      return parseRecorded(returns, read(scope, recorded), `The result of '${name}'`)
     })
   }
 
@@ -157,11 +165,11 @@ export class Context {
   tool<Args extends object, T>(
     name: string,
     effectClass: EffectClass,
-    call: (args: Args, call: EffectCall) => T | PromiseLike<T>,
+    call: (args: Args, call: ToolCall) => T | PromiseLike<T>,
     options: ToolOptions<Args> = {},
-  ): (args: Args) => Promise<Plain<T> | string> {
+  ): (args: Args, ...injected: unknown[]) => Promise<Plain<T> | string> {
     const request = toolCaller(name, effectClass, call, options)
-    return args => this.#awaited('tool', scope => request(scope, args))
+    return (args, ...injected) => this.#awaited('tool', scope => request(scope, args, injected))
   }
 
   /** Returns an idempotency key that is the same in every attempt of this step. */
@@ -206,16 +214,22 @@ export class Context {
     return flows.run({ ...flow, after: flow.scope.notify('branch', { name }) }, block)
   }
 
+  /** Declares that a replay may repeat the HTTP requests of a block, and draw other ids in it. */
+  unrecorded<T>(block: () => T): T {
+    return flows.run({ ...currentFlow(this.#start), allowsUnrecorded: true }, block)
+  }
+
   /** Asks a person, and waits durably for the answer. `name` is the question's id. */
   ask<T, Given>(name: string, text: string, answer: Schema<T, Given>, options: AskOptions<NoInfer<Given>> = {}): Promise<T> {
     return this.#awaited('ask', async scope => {
       requireKnown('ctx.ask', options, ['subject', 'assignee', 'default'])
-      const schema = answer?.['~standard'] && jsonSchemaOf(answer, 'input', `The question '${name}'`)
-      if (!schema) throw mistake(`The question '${name}' needs a schema that implements Standard JSON Schema, such as z.boolean().`)
+      if (!answer?.['~standard']) throw mistake(`The question '${name}' needs a Standard Schema, such as z.boolean().`)
+      // Without a JSON Schema the person gets no form, and only the program checks the answer.
+      const schema = jsonSchemaOf(answer, 'input', `The question '${name}'`) ?? {}
       const fallback = options.default && { ...options.default, afterMs: milliseconds(options.default.afterMs) }
       return parseRecorded(
         answer,
-        await scope.request('ask', { name, text, schema, ...options, default: fallback }),
+        await scope.request('ask', { name, text, schema, ...options, default: fallback, check: true }, checking(answer)),
         `The answer to '${name}'`,
       )
     })
@@ -246,12 +260,16 @@ export class Context {
     })
   }
 
-  /** Takes the run's next message with this name, or returns null. It waits durably only if it has a timeout. */
+  /** Takes the run's next message with this name, or returns null. It waits durably only if it has a timeout. A message that does not fit is skipped. */
   receive<T>(name: string, payload: Schema<T>, options: { timeoutMs?: number; key?: string } = {}): Promise<Message<T> | null> {
     return this.#awaited('receive', async scope => {
       requireKnown('ctx.receive', options, ['timeoutMs', 'key'])
-      const members = { name, key: options.key, timeoutMs: milliseconds(options.timeoutMs) }
-      const found = await scope.request<{ id: string; name: string; payload?: unknown; sentAt: string } | null>('receive', members)
+      const members = { name, key: options.key, timeoutMs: milliseconds(options.timeoutMs), check: true }
+      const found = await scope.request<{ id: string; name: string; payload?: unknown; sentAt: string } | null>(
+        'receive',
+        members,
+        checking(payload),
+      )
       return (
         found && {
           ...found,
@@ -307,7 +325,7 @@ export class Context {
 
   /** Declares that the output lacks something, for example because the agent has caught this failure. */
   missing(what: string, failure?: Failure): void {
-    this.#scope.notify('missing', { what, ref: failure?.ref })
+    this.#scope.notify('missing', { what, ref: failure && numberOf(failure) })
   }
 
   #awaited<T>(method: string, request: (scope: Scope) => Promise<T>): Promise<T> {

@@ -1,6 +1,7 @@
 // The types with which agents declare effects, and the requests for them.
 
 import type { JsonObject } from './json.ts'
+import { written } from './results.ts'
 import { mistake, type RequestOptions } from './scope.ts'
 
 const CLASSES = ['pure', 'idempotent', 'keyed', 'probed', 'irreversible'] as const
@@ -20,6 +21,10 @@ export type EffectClass = (typeof CLASSES)[number]
 export interface EffectOptions {
   /** The names of the arguments that tell one effect of a step from another. */
   scope?: readonly string[]
+  /** Tells this effect from the step's others of the same name, as in a loop. It must be the same in every replay. */
+  key?: string | number
+  /** Says that equal calls are one effect, as in a retry loop: the later ones get the first result. */
+  once?: boolean
   major?: number
   mostCalls?: number
   timeoutMs?: number
@@ -34,7 +39,7 @@ export interface EffectOptions {
 }
 
 const DURATIONS = ['timeoutMs', 'oncePerMs', 'settleTimeMs', 'keyGoodForMs', 'verifiedWithinMs']
-const OPTIONS = ['scope', 'major', 'mostCalls', 'backend', 'mostCostUsd', 'tier', 'policy', ...DURATIONS]
+const OPTIONS = ['scope', 'key', 'once', 'major', 'mostCalls', 'backend', 'mostCostUsd', 'tier', 'policy', ...DURATIONS]
 
 /** What the function of an effect gets. */
 export interface EffectCall {
@@ -61,8 +66,9 @@ export function toolMembers(name: string, effectClass: EffectClass, options: Eff
   requireKnown(`The effect '${name}'`, options, OPTIONS)
   if (!CLASSES.includes(effectClass)) throw mistake(`The class of the effect '${name}' must be one of ${CLASSES.join(', ')}.`)
   if (typeof options.scope === 'string') throw mistake(`The scope is a list of the arguments' names: write scope: ['${options.scope}'].`)
+  if (typeof options.key === 'object') throw mistake(`The key of the effect '${name}' must be a string or a number.`)
   const rounded = Object.entries(options).map(([option, value]) => [option, DURATIONS.includes(option) ? milliseconds(value) : value])
-  return { name, class: effectClass, ...Object.fromEntries(rounded) }
+  return { name, class: effectClass, ...Object.fromEntries(rounded), key: options.key?.toString() }
 }
 
 /** Node.js runs TypeScript without checking it, so a misspelt option would have no effect. */
@@ -89,11 +95,11 @@ export function functionsOf(
 ): RequestOptions['functions'] {
   if (typeof call !== 'function') throw mistake('An effect or a read takes a function, not the result of a call. Write () => before it.')
   return {
-    call: ({ key }, signal) => call({ key: key ?? '', signal }),
+    call: async ({ key }, signal) => written(await call({ key: key ?? '', signal })),
     probe: async ({ key }, signal) => {
       const answer = await probe?.({ key: key ?? '', signal })
       if (!answer || !OUTCOMES.includes(answer.outcome)) throw new TypeError(`A probe must return an outcome: ${OUTCOMES.join(', ')}.`)
-      return answer
+      return answer.outcome === 'happened' ? { ...answer, result: written(answer.result) } : answer
     },
   }
 }

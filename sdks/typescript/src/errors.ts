@@ -9,6 +9,12 @@ export class GatewayError extends CoordinationError {}
 /** The limit of `ctx.timeout` has passed. */
 export class TimeoutError extends CoordinationError {}
 
+/** Rejects what a suspended execution still awaits. It is no error: the step waits, and another execution will continue it. */
+export class Suspended extends Error {
+  // Clients and frameworks end quietly at an error of this name.
+  override name = 'AbortError'
+}
+
 export interface FailureOptions extends ErrorOptions {
   /** One of the product's reason codes. The engine replaces any other. */
   code?: string
@@ -42,7 +48,10 @@ export class TransientFailure extends Failure {
 /** The gateway has refused the arguments of a call of the context. */
 export class InvalidRequest extends Failure {}
 
-/** An effect, a read or a model call has failed, and the gateway has made all the retries that it may. */
+/**
+ * An effect, a read or a model call has failed, and the gateway has made all the retries that it may. Under the defaults 0.6
+ * it is also an instance of the class that the call's function has thrown, with its message and members.
+ */
 export class EffectFailure extends Failure {
   readonly tool: string
   readonly retryable: boolean

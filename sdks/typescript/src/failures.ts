@@ -1,10 +1,11 @@
 // Translates failures in both directions. It reports facts; the gateway decides about retries.
 
 import { inspect } from 'node:util'
-import { ChildRunFailure, EffectFailure, Failure, InvalidRequest, PermanentFailure, TransientFailure } from './errors.ts'
+import { ChildRunFailure, EffectFailure, Failure, InvalidRequest, PermanentFailure, Suspended, TransientFailure } from './errors.ts'
 import { JsonError, type JsonObject } from './json.ts'
 import type { DeliveredError } from './protocol.ts'
 import { SchemaError } from './schema.ts'
+import { describe, impersonate, numberOf, type Thrown } from './thrown.ts'
 
 const MOST_CHARACTERS = 32_000
 
@@ -29,6 +30,9 @@ export class InvalidInput extends Error {}
 /** A call's function was not started. */
 export class NotStarted extends Error {}
 
+/** A function has returned a result that cannot be recorded. Its call has succeeded. */
+export class Unrecordable extends Error {}
+
 /** The gateway has cancelled a call, or has ended the execution of a step. */
 export class Aborted extends Error {
   override name = 'AbortError'
@@ -40,7 +44,20 @@ export function fromWire(wire: DeliveredError): Error {
   const options = Object.fromEntries(Object.entries(wire).filter(([, value]) => value !== null))
   const failure = new (FAILURES[wire.kind] ?? Failure)(wire.message ?? '', options)
   failure.ref = wire.ref ?? undefined
+  if (wire.thrown) impersonate(failure, wire.thrown as Thrown)
   return failure
+}
+
+/** Returns what else the gateway must know of a failed function: its other requests, and its error. */
+export function callFacts(error: unknown, kind: unknown, sent: string[], recordsErrors: boolean): JsonObject {
+  // A request that has found no connection is not listed. Without any request, the client is one that the SDK cannot see.
+  const others = kind === 'connect' ? sent : kind === 'status' && sent.length > 0 ? sent.slice(0, -1) : undefined
+  const isOwn = isObject(error) && !(error instanceof Failure && numberOf(error))
+  return { otherRequests: others && [...new Set(others)], thrown: recordsErrors && isOwn ? describe(error) : undefined }
+}
+
+export function isConnectFault(error: unknown): boolean {
+  return networkFacts(error)?.kind === 'connect'
 }
 
 /** Describes what has ended a scope's code. */
@@ -66,13 +83,13 @@ export function toWire(error: unknown, signal: AbortSignal): JsonObject {
 function ownFacts(error: unknown, seen = new Set<unknown>()): JsonObject | undefined {
   if (!isObject(error) || seen.has(error)) return undefined
   seen.add(error)
-  if (error instanceof Aborted) return { kind: 'cancelled' }
+  if (error instanceof Aborted || error instanceof Suspended) return { kind: 'cancelled' }
+  if (error instanceof Failure && numberOf(error) !== undefined) return { ref: numberOf(error) }
   if (error instanceof NotStarted) return { kind: 'notStarted' }
   if (error instanceof InvalidInput) return { kind: 'input' }
   if (error instanceof SchemaError || error instanceof JsonError) return { kind: 'value', message: writable(error.message) }
   if (error instanceof Failure) {
-    const facts = { message: writable(error.message), code: error.code }
-    if (error.ref !== undefined) return { ref: error.ref }
+    const facts = { message: writable(error.message), code: typeof error.code === 'string' ? error.code : undefined }
     if (error instanceof PermanentFailure) return { kind: 'permanent', ...facts }
     if (error instanceof TransientFailure) return { kind: 'transient', ...facts, retryAfterMs: wholeWait(error.retryAfterMs) }
   }

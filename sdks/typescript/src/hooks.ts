@@ -2,6 +2,7 @@
 
 import { createHook } from 'node:async_hooks'
 import type { Guards, Timer } from './guards.ts'
+import { installObservers } from './observers.ts'
 import { activeScope } from './scope.ts'
 
 let installed = false
@@ -16,6 +17,7 @@ export function installHooks(): void {
   }).enable()
   divertRejections()
   watchRaces()
+  installObservers()
 }
 
 /** Nothing else tells the loser of a race, which a step may leave behind, from a function that nothing awaits. */

@@ -2,16 +2,20 @@
 
 export type JsonObject = Record<string, unknown>
 
-/** What is left of a value after it has been recorded as JSON. */
+/** What is left of a value after it has been recorded. Without the defaults 0.6, a bigint, bytes, a map and a set are refused. */
 export type Plain<T> = unknown extends T
   ? T
   : T extends { toJSON(): infer Written }
     ? Written
-    : T extends string | number | boolean | null
+    : T extends string | number | bigint | boolean | null | Uint8Array
       ? T
       : T extends void
         ? null
-        : { [Name in keyof T]: undefined extends T[Name] ? Plain<Exclude<T[Name], undefined>> | undefined : Plain<T[Name]> }
+        : T extends ReadonlyMap<infer Key, infer Value>
+          ? Map<Plain<Key>, Plain<Value>>
+          : T extends ReadonlySet<infer Item>
+            ? Set<Plain<Item>>
+            : { [Name in keyof T]: undefined extends T[Name] ? Plain<Exclude<T[Name], undefined>> | undefined : Plain<T[Name]> }
 
 export const INEXACT = 'an integer beyond 2^53, which JavaScript would round. Send it as a string.'
 

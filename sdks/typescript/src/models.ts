@@ -5,6 +5,7 @@ import { InvalidRequest } from './errors.ts'
 import type { JsonObject } from './json.ts'
 import type { StartMessage } from './protocol.ts'
 import { currentScope, type Pending, type Scope } from './scope.ts'
+import { wrappedTools } from './tools.ts'
 
 /** The options of `new OpenAI`, `new Anthropic`, and the AI SDK's `createOpenAI` and `createAnthropic`. */
 export interface ModelOptions {
@@ -27,7 +28,7 @@ const HEADERS = ['anthropic-beta', 'anthropic-version', 'openai-beta']
 const NEVER_MS = 2 ** 31 - 1
 
 /** The gateway has the key, and it retries and limits each call. */
-export function modelOptions(start: StartMessage, backend: string): ModelOptions {
+export function modelOptions(start: StartMessage | undefined, backend: string): ModelOptions {
   return {
     apiKey: 'unused',
     baseURL: 'http://gateway.invalid',
@@ -37,7 +38,8 @@ export function modelOptions(start: StartMessage, backend: string): ModelOptions
       try {
         init.signal?.throwIfAborted()
         const request = requestOf(input, init)
-        const call = new Call(currentScope(start), { backend, ...request }, init.signal)
+        const wrapped = wrappedTools.size > 0 ? { wrappedTools: [...wrappedTools] } : {}
+        const call = new Call(currentScope(start), { backend, ...request, ...wrapped }, init.signal)
         return await ((JSON.parse(request.body) as JsonObject).stream ? call.streamed() : call.whole())
       } catch (error) {
         if (init.signal?.aborted) throw error

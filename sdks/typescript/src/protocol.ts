@@ -1,11 +1,13 @@
 // The messages that the gateway sends, as docs/reference/gateway-protocol.md describes them.
 
-export const PROTOCOL = 1
+export const PROTOCOL = 2
 
 interface ScopeMessage {
   scope: number
   /** Set by the SDK if the message has an integer that a number cannot hold. */
   inexact?: boolean
+  /** Set if an earlier execution has run the code that the message continues. */
+  isReplay?: boolean
 }
 
 export interface StartMessage extends ScopeMessage {
@@ -16,6 +18,7 @@ export interface StartMessage extends ScopeMessage {
   output?: unknown
   effects?: unknown[]
   conversation?: unknown
+  defaults?: string
   runId: string
   rootRunId: string
   stepId: string
@@ -30,7 +33,8 @@ export interface CallMessage extends ScopeMessage {
   type: 'call'
   of: number
   request: number
-  function: 'call' | 'probe'
+  function: 'call' | 'probe' | 'check'
+  value?: unknown
   key?: string
   notAfter?: number
 }
@@ -39,6 +43,7 @@ export interface DeliveredError {
   kind: string
   message?: string
   ref?: number
+  thrown?: unknown
 }
 
 export interface DeliverMessage extends ScopeMessage {

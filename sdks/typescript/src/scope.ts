@@ -3,11 +3,13 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setMaxListeners } from 'node:events'
 import timers from 'node:timers'
-import { CoordinationError, PermanentFailure } from './errors.ts'
-import { Aborted, fromWire, toWire } from './failures.ts'
+import { ORIGINAL_DEFAULTS } from './defaults.ts'
+import { CoordinationError, PermanentFailure, Suspended } from './errors.ts'
+import { Aborted, callFacts, fromWire, toWire, Unrecordable } from './failures.ts'
 import { AWAIT_ALL, Guards } from './guards.ts'
 import { encode, INEXACT, type JsonObject } from './json.ts'
 import type { CallMessage, DeliverMessage, StartMessage } from './protocol.ts'
+import { UnrecordedWork } from './unrecorded.ts'
 
 // A test may replace the timers later.
 const { setImmediate } = timers
@@ -22,6 +24,8 @@ export interface Flow {
   readonly after: number
   /** That of the scope, or of the enclosing `ctx.timeout`. */
   readonly signal: AbortSignal
+  /** Whether the code is inside `ctx.unrecorded`. */
+  readonly allowsUnrecorded?: boolean
 }
 
 export interface RequestOptions {
@@ -65,6 +69,8 @@ export class Pending<T = unknown> {
   readonly op: string
   readonly options: RequestOptions
   readonly result: Promise<T>
+  /** Runs a function with the caller's stores of `AsyncLocalStorage`. */
+  readonly asCaller: (<R>(code: () => R) => R) | undefined
   settled = false
   hasParts = false
   readonly #outcome = Promise.withResolvers<unknown>()
@@ -76,6 +82,7 @@ export class Pending<T = unknown> {
     this.id = id
     this.op = op
     this.options = options
+    this.asCaller = options.functions && AsyncLocalStorage.snapshot()
     this.result = this.#outcome.promise as Promise<T>
     this.result.catch(() => {})
     this.#signals = signals
@@ -105,6 +112,11 @@ export class Scope {
   readonly start: StartMessage | undefined
   readonly pending = new Map<number, Pending>()
   readonly guards = new Guards()
+  readonly unrecorded = new UnrecordedWork()
+  /** The method of each HTTP request that a call's function has sent, and OTHER for each other connection. */
+  readonly sent = new Map<object, string>()
+  isReplaying: boolean
+  isSuspended = false
   readonly #controller = new AbortController()
   readonly signal: AbortSignal = this.#controller.signal
   readonly #write: (line: string) => void
@@ -121,7 +133,13 @@ export class Scope {
     this.number = number
     this.start = start
     this.#write = write
+    this.isReplaying = this.isStep && start?.isReplay === true
     setMaxListeners(0, this.signal)
+  }
+
+  /** Whether the step began under the defaults of release 0.6, or later ones. */
+  get hasNewDefaults(): boolean {
+    return (this.start?.defaults ?? ORIGINAL_DEFAULTS) !== ORIGINAL_DEFAULTS
   }
 
   get isStep(): boolean {
@@ -143,6 +161,19 @@ export class Scope {
 
   /** Makes a one-way request, and returns its id. */
   notify(op: string, members: JsonObject = {}): number {
+    if (!members.error) this.unrecorded.checkIds(op, () => encode(members))
+    for (const problem of this.unrecorded.untold.splice(0)) this.#append('unrecorded', { problem })
+    return this.#append(op, members)
+  }
+
+  /** Ends the scope with this error, whatever its code does next. */
+  fail(error: unknown): void {
+    const wire = toWire(error, this.signal)
+    const facts = this.isStep ? {} : callFacts(error, wire.kind, [...this.sent.values()], this.hasNewDefaults)
+    this.notify('return', { error: { ...wire, ...facts } })
+  }
+
+  #append(op: string, members: JsonObject): number {
     const flow = flows.getStore()
     // Encoding now throws in the caller, and keeps later changes of the arguments out of the request.
     const line = encode({ op, ...members, id: this.#lastId + 1, after: flow?.scope === this ? flow.after : 0 })
@@ -181,7 +212,8 @@ export class Scope {
   }
 
   /** Opens an activation with the result of one request. */
-  deliver({ request, value, error, inexact }: DeliverMessage): void {
+  deliver({ request, value, error, inexact, isReplay }: DeliverMessage): void {
+    this.isReplaying = isReplay === true
     this.#openActivation()
     const pending = this.pending.get(request)
     this.pending.delete(request)
@@ -199,7 +231,8 @@ export class Scope {
   /** Rejects what the scope's code waits for, and sends nothing more. */
   close(): void {
     this.#silent = true
-    this.abort('This execution of the step has ended.')
+    const message = 'This execution of the step has ended.'
+    this.#inside(() => this.#controller.abort(this.isSuspended ? new Suspended(message) : new Aborted(message)))
     this.pending.clear()
   }
 
@@ -255,7 +288,8 @@ export class Scope {
     } catch (error) {
       // The AI SDK's error for a failed stream lacks its cause.
       if (error instanceof Error && error.name === 'AI_NoOutputGeneratedError') error.cause ??= this.#modelFailure
-      this.notify('return', { error: toWire(error, this.signal) })
+      if (error instanceof Unrecordable && !this.isStep) this.notify('return', { value: null, unrecordable: error.message })
+      else this.fail(error)
     }
   }
 }

@@ -2,10 +2,17 @@
 
 import { functionsOf, milliseconds, toolMembers, type EffectCall, type EffectClass, type EffectOptions } from './effects.ts'
 import type { Plain } from './json.ts'
+import { read } from './results.ts'
 import { mistake, type Scope } from './scope.ts'
 
 /** The compiler first checks the options without knowing the arguments. */
 type PathOf<Name extends string> = [Name] extends [never] ? string : Name | `${Name}.${string}`
+
+/** What the function of a tool gets after its arguments. */
+export interface ToolCall extends EffectCall {
+  /** The further arguments with which the framework has called the tool, such as its run context. They are not recorded. */
+  injected: readonly unknown[]
+}
 
 export interface ToolOptions<Args> extends EffectOptions {
   /** The names of the arguments that tell one effect of a step from another. */
@@ -18,22 +25,26 @@ export interface ToolOptions<Args> extends EffectOptions {
   default?: { afterMs: number; answer: boolean }
 }
 
+/** The names of the program's wrapped tools. A framework that answers a call of one has not run its function. */
+export const wrappedTools = new Set<string>()
+
 /** Checks the tool's options, and returns the function that makes its requests. */
 export function toolCaller<Args, T>(
   name: string,
   effectClass: EffectClass,
-  call: (args: Args, call: EffectCall) => T | PromiseLike<T>,
+  call: (args: Args, call: ToolCall) => T | PromiseLike<T>,
   { approval = false, assignee, default: fallback, ...options }: ToolOptions<Args>,
-): (scope: Scope, args: Args) => Promise<Plain<T> | string> {
+): (scope: Scope, args: Args, injected: unknown[]) => Promise<Plain<T> | string> {
   if (typeof call !== 'function') throw mistake(`The tool '${name}' takes a function as its third argument.`)
   const tool = toolMembers(name, effectClass, options)
+  wrappedTools.add(name)
   const terms = { assignee, default: fallback && { ...fallback, afterMs: milliseconds(fallback.afterMs) } }
-  return async (scope, args) => {
+  return async (scope, args, injected) => {
     scope.guards.toolCalled(name, options.scope ?? [], args)
     const members = { tool, args, approval: approval === false ? undefined : { ...terms, needed: isNeeded(name, approval, args) } }
-    const functions = functionsOf(effect => call(args, effect))
+    const functions = functionsOf(effect => call(args, { ...effect, injected }))
     const result = await scope.request<{ text?: string; value?: unknown }>('tool', members, { functions })
-    return result.text ?? ((result.value ?? null) as Plain<T>)
+    return result.text ?? (read(scope, result.value ?? null) as Plain<T>)
   }
 }
 

@@ -11,6 +11,7 @@ import { GatewayError } from './errors.ts'
 import { NotStarted } from './failures.ts'
 import { installHooks } from './hooks.ts'
 import { decode, encode, type JsonObject } from './json.ts'
+import { knownSockets } from './observers.ts'
 import { PROTOCOL, type CallMessage, type GatewayMessage, type Greeting, type StartMessage } from './protocol.ts'
 import { Scope } from './scope.ts'
 import { VERSION } from './version.ts'
@@ -71,6 +72,7 @@ export class Worker {
   async connect(address: string, token: string): Promise<void> {
     installHooks()
     const socket = (this.#socket = await open(address))
+    knownSockets.add(socket)
     readLines(socket, line => this.#receive(decode(line) as GatewayMessage))
     socket.on('error', () => {})
     socket.on('close', () => {
@@ -151,8 +153,10 @@ export class Worker {
       case 'end':
         // A suspension is not thrown, because `Promise.all` would end at it. Until the promises are rejected, the gateway
         // learns of every request that still follows work which it cannot see.
-        if (scope?.isStep && message.reason === 'suspended') setTimeout(() => this.#closeScope(scope), LATE_CALL_MS).unref()
-        else if (scope) this.#closeScope(scope)
+        if (!scope) return
+        scope.isSuspended = scope.isStep && message.reason === 'suspended'
+        if (scope.isSuspended) setTimeout(() => this.#closeScope(scope), LATE_CALL_MS).unref()
+        else this.#closeScope(scope)
         return
       case 'bye':
         this.#ended.resolve(true)
@@ -164,13 +168,17 @@ export class Worker {
 
   #call(message: CallMessage): void {
     const parent = this.#scopes.get(message.of)
-    const call = parent?.pending.get(message.request)?.options.functions?.[message.function]
+    const pending = parent?.pending.get(message.request)
+    const call = pending?.options.functions?.[message.function]
     const scope = this.#newScope(message.scope, parent?.start)
-    scope.run(() => {
-      // A program that was frozen may have lost its claim, and another worker may have made the call.
-      if (!call || now() > (message.notAfter ?? Infinity)) throw new NotStarted()
-      return call(message, scope.signal)
-    })
+    const run = () =>
+      scope.run(() => {
+        // A program that was frozen may have lost its claim, and another worker may have made the call.
+        if (!call || now() > (message.notAfter ?? Infinity)) throw new NotStarted()
+        return call(message, scope.signal)
+      })
+    if (pending?.asCaller) pending.asCaller(run)
+    else run()
   }
 
   #newScope(number: number, start: StartMessage | undefined): Scope {

@@ -31,10 +31,6 @@ const programs: Record<string, (ctx: Context) => Promise<unknown>> = {
   map: ctx => ctx.effect('pay', 'keyed', {}, () => new Map()),
   undeclared: ctx => ctx.effect('pay', 'keyed', {}, () => Promise.reject(new PermanentFailure('no'))).catch(() => 'caught'),
   number: ctx => ctx.child('part', 'natural.v1', 1),
-  async message(ctx) {
-    await ctx.send(ctx.runId, 'note', 'text')
-    return ctx.receive('note', z.int(), { timeoutMs: 60_000 })
-  },
 }
 const natural = agent('natural.v1', { input: z.object({ name: z.string() }) }, ({ name }, ctx) => programs[name]!(ctx))
 
@@ -66,7 +62,6 @@ test.each([
   ['map', /host\.advance[^]*outcome is unknown \(.*of the type Map/],
   ['undeclared', /Call ctx\.missing\(/],
   ['number', /The input of the child run 'part' must be an object[^(]*$/m],
-  ['message', /CONTRACT_INVALID, The message 'note' does not fit its schema/],
 ])('the failure of %s names its cause', async (name, cause) => {
   await expect(outputOf(name)).rejects.toThrow(cause)
 })

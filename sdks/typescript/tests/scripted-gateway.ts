@@ -1,13 +1,20 @@
 // Lets a test play the gateway, message by message, on a real socket.
 
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { createServer, type AddressInfo, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { onTestFinished } from 'vitest'
+import { z } from 'zod'
 import { agent, type AnyAgent, type Context } from '../src/index.ts'
 import { Worker } from '../src/worker.ts'
 
 type Json = Record<string, any>
+
+/** Every message of the SDK must fit the published schema. */
+const PROTOCOL = z.fromJSONSchema(
+  JSON.parse(readFileSync(new URL('../../../docs/reference/gateway-protocol.json', import.meta.url), 'utf8')),
+)
 
 const START = { type: 'start', contract: 'test.v1', method: 'execute', runId: 'r', rootRunId: 'r', stepId: 's', attempt: 1, tenant: 't' }
 
@@ -23,7 +30,7 @@ export async function gatewayFor(code: AnyAgent | ((ctx: Context) => unknown)) {
   const [socket] = (await once(server, 'connection')) as [Socket]
   const reader = createInterface(socket.on('error', () => {})).on('error', () => {})
   const lines = reader[Symbol.asyncIterator]()
-  const read = async (): Promise<Json> => JSON.parse((await lines.next()).value)
+  const read = async () => PROTOCOL.parse(JSON.parse((await lines.next()).value)) as Json
   // A test writes an integer that a number cannot hold as a text that ends with n.
   const send = (message: Json) => void socket.write(JSON.stringify(message).replaceAll(/"(\d+)n"/g, '$1') + '\n')
 

@@ -54,7 +54,8 @@ internal sealed class ToolConversations(
     {
         var (caller, id) = (conversation.Caller, Checked(messageId, "A message's id", 200));
         // Only a new turn is validated: a repeated message gets its turn even if the agent's schema has changed since.
-        if (await FindByMessageAsync(conversation, id, cancellationToken) is not { } turn)
+        var turn = await FindByMessageAsync(conversation, id, cancellationToken);
+        if (turn is null || (turn.Status == TurnStatus.Rejected && runs.ReusesRejectedIds))
         {
             using var slot = waits.TryTake(caller);
             var runId = await StoreAsync(conversation, id, input, labels, cancellationToken);

@@ -19,6 +19,9 @@ public sealed class ServedAgentOptions
     /// <summary>Prefixes of the ids of the questions that a caller may answer in its own runs. An approver may answer all of an agent's questions.</summary>
     public IList<string> CallerAnswers { get; } = [];
 
+    /// <summary>The names of the policies whose ballots a caller may see and answer in its own runs. The caller then decides in place of an approver.</summary>
+    public IList<string> CallerBallots { get; } = [];
+
     /// <summary>The names of the messages that a caller may send to its own runs.</summary>
     public IList<string> Messages { get; } = [];
 
@@ -50,6 +53,7 @@ public sealed class ServedAgentOptions
                 contract = agent.Name,
                 role = Role is { } role ? MonitorRoles.NameOf(role) : ToolEntry.AnyCaller,
                 CallerAnswers,
+                CallerBallots,
                 Messages,
                 Conversation,
                 SharedKeys,

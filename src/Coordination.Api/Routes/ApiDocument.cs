@@ -17,7 +17,7 @@ internal sealed class ApiDocument(IReadOnlyList<ApiRoute> routes)
         ["name"] = ("path", "string", "The agent's name."),
         ["id"] = ("path", "string", "The run's id."),
         ["key"] = ("path", "string", $"The conversation's key: 1 to {ToolConversations.MaxKeyLength} characters."),
-        ["wait"] = ("query", "integer", "Seconds to wait for the end, or for a question that the caller may answer: 0 to 25."),
+        ["wait"] = ("query", "integer", "Seconds to wait for the end, or for a question or a ballot that the caller may answer: 0 to 25."),
         ["before"] = ("query", "integer", "Returns only turns with a lower number."),
         ["limit"] = ("query", "integer", $"1 to {ConversationRoutes.MaxPage}. Default: {ConversationRoutes.DefaultPage}."),
         ["after"] = ("query", "string", "The cursor of the last event that the caller has."),

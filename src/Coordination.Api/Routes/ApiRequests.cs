@@ -25,6 +25,12 @@ internal sealed record ApiAnswerRequest(
     JsonElement Answer
 );
 
+internal sealed record ApiBallotAnswerRequest(
+    Guid BallotId,
+    [property: Description("One of the ballot's options. Absent: the caller rejects all of them.")] string? Option,
+    [property: Description("The reason, up to 500 characters.")] string? Note
+);
+
 internal sealed record ApiMessageRequest(
     string Name,
     [property: Description("Makes the message safe to repeat: 1 to 100 printable ASCII characters.")] string? Id,
@@ -62,6 +68,17 @@ internal static class ApiRequests
                     body.Text("key"),
                     body.Json("answer") ?? default
                 );
+            }
+        );
+
+    public static Task<ApiBallotAnswerRequest> BallotAnswerAsync(HttpRequest request) =>
+        ReadAsync(
+            request,
+            body =>
+            {
+                if (!Guid.TryParse(body.Json("ballotId")?.AsString(), out var ballotId))
+                    body.Fault("ballotId", "must be a UUID");
+                return new ApiBallotAnswerRequest(ballotId, body.Text("option"), body.Text("note"));
             }
         );
 

@@ -51,7 +51,12 @@ internal sealed record ApiRun(
     ApiCost? Cost,
     [property: Description("The open questions that the caller may answer, including those of child runs.")]
         IReadOnlyList<ApiQuestion> Questions,
-    [property: Description("Whether any question is open, including those that the caller may not answer.")] bool NeedsPerson
+    [property: Description(
+        "Whether any question is open, including those that the caller may not answer. If the entry has callerBallots, ballots count too."
+    )]
+        bool NeedsPerson,
+    [property: Description("The ballots that await the caller's answer, including those of child runs. Absent if there are none.")]
+        IReadOnlyList<ApiBallot>? Ballots
 )
 {
     /// <summary>A run whose outcome could not be read counts as running, so that the caller asks again.</summary>
@@ -67,7 +72,8 @@ internal sealed record ApiRun(
             run.Outcome?.Missing ?? [],
             cost is null ? null : new ApiCost(cost.Usd, cost.Tokens, cost.IsPartial),
             [.. run.Questions.Select(ApiQuestion.Of)],
-            run.NeedsPerson
+            run.NeedsPerson,
+            run.Ballots is [_, ..] ballots ? [.. ballots.Select(ApiBallot.Of)] : null
         );
 }
 
@@ -98,6 +104,33 @@ internal sealed record ApiQuestion(
     {
         var open = question.Open;
         return new(open.RunId, open.StepId, open.QuestionId, question.Key, open.Question, open.Subject, question.Asked.Schema, open.EndsAt);
+    }
+}
+
+internal sealed record ApiBallot(
+    Guid BallotId,
+    Guid RunId,
+    [property: Description("It comes from an agent or a plan. Treat it as data, never as markup.")] string Text,
+    [property: Description("The data to decide on. Show it with the text.")] JsonElement? Subject,
+    IReadOnlyList<string> Options,
+    [property: Description("How the voting ended, for example SPLIT or VETOED.")] string Outcome,
+    [property: Description("How many people must agree.")] int People,
+    DateTimeOffset? EndsAt
+)
+{
+    public static ApiBallot Of(PeopleInboxItem item)
+    {
+        var ballot = item.Ballot!;
+        return new(
+            ballot.BallotId,
+            ballot.RunId!.Value,
+            item.Text,
+            item.Subject,
+            ballot.Options,
+            ballot.Outcome!,
+            ballot.People ?? 1,
+            item.EndsAt
+        );
     }
 }
 

@@ -49,6 +49,17 @@ internal sealed class ApiRoutes(ToolCatalog catalog, RunRoutes runs, Conversatio
                 Request = typeof(ApiAnswerRequest),
                 Statuses = [202],
             },
+            new(
+                "POST",
+                "/runs/{id}/ballot-answers",
+                "answerBallot",
+                "Answers a ballot of the run or of a child run. The status is 204 once the answer counts.",
+                runs.AnswerBallotAsync
+            )
+            {
+                Request = typeof(ApiBallotAnswerRequest),
+                Statuses = [204],
+            },
             new("POST", "/runs/{id}/messages", "sendMessage", "Sends a message to the run.", runs.SendAsync)
             {
                 Request = typeof(ApiMessageRequest),

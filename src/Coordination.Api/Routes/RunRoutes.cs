@@ -68,6 +68,13 @@ internal sealed class RunRoutes(ToolCatalog catalog, ToolRuns runs, ToolRunReads
             == (body.RunId ?? run.Id, body.StepId, body.QuestionId, body.Key ?? question.Key);
     }
 
+    public async Task<IResult> AnswerBallotAsync(HttpContext http)
+    {
+        var body = await ApiRequests.BallotAnswerAsync(http.Request);
+        await runs.AnswerBallotAsync(Caller.Of(http), IdOf(http), body.BallotId, body.Option, body.Note, http.RequestAborted);
+        return Results.NoContent();
+    }
+
     public async Task<IResult> SendAsync(HttpContext http)
     {
         var body = await ApiRequests.MessageAsync(http.Request);

@@ -18,7 +18,10 @@ internal sealed record ToolRun(Guid Id, string Tenant, string Requester, string?
     /// <summary>The open questions that the caller may see. Over HTTP, these are those that it may answer.</summary>
     public IReadOnlyList<RunQuestion> Questions { get; init; } = [];
 
-    /// <summary>Whether any question is open, including those that only the monitor shows.</summary>
+    /// <summary>The ballots that await the caller; null if the run's entry admits none.</summary>
+    public IReadOnlyList<PeopleInboxItem>? Ballots { get; init; }
+
+    /// <summary>Whether any question is open, including those that only the monitor shows. Ballots count if the entry admits any.</summary>
     public bool NeedsPerson { get; init; }
 
     /// <summary>Null while the run has not ended.</summary>

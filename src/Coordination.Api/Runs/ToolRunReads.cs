@@ -73,6 +73,10 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
     public async Task<ToolRun?> FindRootAsync(Guid id, CancellationToken cancellationToken) =>
         await FindAsync((await trees.RootsAsync([id], cancellationToken)).GetValueOrDefault(id, id), cancellationToken);
 
+    /// <summary>Whether a run is the other one or one of its descendants.</summary>
+    public async Task<bool> IsInTreeAsync(Guid id, Guid root, CancellationToken cancellationToken) =>
+        (await trees.WithDescendantsAsync(root, cancellationToken)).Contains(id);
+
     /// <summary>Returns what a run and its child runs have cost so far.</summary>
     public async Task<Spend> CostAsync(Guid id, CancellationToken cancellationToken) =>
         (await queries.FindAsync(id, cancellationToken))?.Cost.Total ?? Spend.None;

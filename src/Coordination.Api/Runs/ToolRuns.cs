@@ -12,6 +12,8 @@ internal sealed partial class ToolRuns(
     ToolCatalog catalog,
     ToolRunReads reads,
     RunClient runs,
+    BallotClient ballots,
+    PeopleInbox inbox,
     IUnitOfWorkFactory units,
     TimeProvider time,
     IHostApplicationLifetime lifetime,
@@ -89,10 +91,10 @@ internal sealed partial class ToolRuns(
             pause = 2 * pause < QuestionPollInterval ? 2 * pause : QuestionPollInterval
         )
         {
-            run = await WithQuestionsAsync(caller, run, cancellationToken);
+            run = await WithBallotsAsync(caller, await WithQuestionsAsync(caller, run, cancellationToken), cancellationToken);
             var left = wait - time.GetElapsedTime(started);
             // A caller that cannot answer would only ask again at once. An MCP client lets a model decide that.
-            if ((caller.IsMcp ? run.NeedsPerson : run.Questions.Count > 0) || left <= TimeSpan.Zero || IsStopping)
+            if ((caller.IsMcp ? run.NeedsPerson : run.Questions.Count > 0 || run.Ballots?.Count > 0) || left <= TimeSpan.Zero || IsStopping)
                 return run;
             await ends.WaitAsync(run.Id, left < pause ? left : pause, cancellationToken);
             run = await reads.FindRunOrTurnAsync(run.Id, cancellationToken) ?? throw Unknown();

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
+using Coordination.Workers;
 
 namespace Coordination.Api;
 
@@ -19,6 +20,9 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
 
     /// <summary>Prefixes of the ids of the questions that a caller may answer without the role <c>approver</c>.</summary>
     public IReadOnlyList<string> CallerAnswers { get; init; } = [];
+
+    /// <summary>The names of the policies whose ballots a caller may see and answer when they go to people.</summary>
+    public IReadOnlyList<string> CallerBallots { get; init; } = [];
 
     /// <summary>The names of the messages that a caller may send to its runs.</summary>
     public IReadOnlyList<string> Messages { get; init; } = [];
@@ -46,6 +50,9 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
     public IReadOnlyList<ArgumentBinding> Bindings { get; init; } = [];
 
     public bool Admits(Viewer viewer) => Role is not { } role || viewer.Is(role);
+
+    /// <summary>A ballot names its policy with a version, such as <c>refund.3</c>.</summary>
+    public bool Admits(BallotInfo ballot) => CallerBallots.Contains(ballot.Policy.Split('.')[0], StringComparer.Ordinal);
 
     /// <summary>Returns the plan for a call. Arguments become values in the inputs of steps, and nothing else.</summary>
     public RunPlan PlanFor(JsonElement arguments) =>

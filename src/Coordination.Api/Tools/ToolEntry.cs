@@ -26,6 +26,7 @@ internal static class ToolEntry
         "deadlineMs",
         "waitMs",
         "callerAnswers",
+        "callerBallots",
         "messages",
         "conversation",
         "sharedKeys",
@@ -88,6 +89,7 @@ internal static class ToolEntry
         tool = tool with
         {
             CallerAnswers = entry.Texts("callerAnswers"),
+            CallerBallots = entry.Texts("callerBallots"),
             Messages = entry.Texts("messages"),
             IsConversation = entry.Flag("conversation") || chat is not null,
             SharedKeys = entry.Flag("sharedKeys"),
@@ -96,6 +98,8 @@ internal static class ToolEntry
         };
         if (tool.Messages.Any(name => !IsName(name) || name.Any(char.IsAsciiLetterUpper)))
             entry.Fault("messages", "must list names of 1 to 64 of the characters a-z 0-9 _ -");
+        if (tool.CallerBallots.Any(name => !IsName(name) || name.Any(char.IsAsciiLetterUpper)))
+            entry.Fault("callerBallots", "must list the names of policies, without their versions");
         if (tool is { IsConversation: true, IsAgent: false })
             entry.Fault(chat is null ? "conversation" : "chat", "applies only to agentType");
         if (tool is { SharedKeys: true, IsConversation: false })

@@ -75,6 +75,13 @@ internal static class AdmissionRules
         }
     }
 
+    /// <summary>Returns the bounds of a message that interrupts a turn. It takes that turn's place, so it is counted and never refused.</summary>
+    public static IReadOnlyList<AdmissionBound> WithoutLimits(IReadOnlyList<AdmissionBound> bounds) =>
+        [.. bounds.Select(bound => bound with { Runs = null, Spending = null })];
+
+    /// <summary>Names a caller whose runs were erased. The function <c>admission_take</c> has the same formula.</summary>
+    public static string DigestOf(string requester) => InputIdentity.HashOf(requester);
+
     public static AdmissionException TooManyRuns(AdmissionBound bound)
     {
         var (cause, subject) = bound.Scope switch

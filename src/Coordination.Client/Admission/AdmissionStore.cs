@@ -67,6 +67,7 @@ internal abstract class AdmissionStore
         public override IEnumerable<Sql> Take(AdmissionRequest request, AdmissionBound bound, bool mayLock)
         {
             var (run, tenant, _) = request;
+            Sql today = $"(SELECT {Sql.Now} / 86400000000 * 86400000000)";
             Sql verdict = $"""
                 CASE WHEN EXISTS (SELECT 1 FROM admission_slot WHERE run_id = {run.RunId} AND bucket = {bound.Bucket})
                     OR EXISTS (SELECT 1 FROM run WHERE run_id = {run.RunId})
@@ -74,8 +75,10 @@ internal abstract class AdmissionStore
                     OR EXISTS (SELECT 1 FROM run_join WHERE run_id = {run.RunId} AND {run.BusinessScope} IS NOT NULL)
                     OR EXISTS (SELECT 1 FROM run_scope WHERE tenant = {tenant} AND requester = {run.Requester} AND scope = {run.BusinessScope})
                     THEN 'admitted'
-                  WHEN {bound.Spending?.MaxMicroUsd} <= (SELECT sum(usd) FROM spend_day
-                    WHERE day = (SELECT {Sql.Now} / 86400000000 * 86400000000) AND tenant = {tenant} AND requester = {run.Requester}) THEN 'spending'
+                  WHEN {bound.Spending?.MaxMicroUsd} <= (SELECT sum(usd) FROM (
+                    SELECT usd FROM spend_day WHERE day = {today} AND tenant = {tenant} AND requester = {run.Requester}
+                    UNION ALL SELECT usd FROM admission_erased_spend
+                    WHERE day = {today} AND tenant = {tenant} AND caller = {AdmissionRules.DigestOf(run.Requester)})) THEN 'spending'
                   WHEN {bound.Runs?.MaxRuns} <= (SELECT count(*) FROM (SELECT 1 FROM admission_slot
                     WHERE bucket = {bound.Bucket} LIMIT {bound.Runs?.MaxRuns ?? 0})) THEN 'runs' END
                 """;

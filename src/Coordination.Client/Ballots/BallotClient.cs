@@ -7,7 +7,7 @@ using Coordination.Persistence;
 namespace Coordination.Workers;
 
 /// <summary>Opens, reads, answers and cancels ballots. It needs only the database, so it accepts requests while the broker is down.</summary>
-public sealed class BallotClient
+public sealed partial class BallotClient
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
@@ -75,35 +75,6 @@ public sealed class BallotClient
         return message.BallotId;
     }
 
-    /// <summary>Submits a person's answer to a ballot that the voters could not decide.</summary>
-    /// <param name="ballotId">The ballot.</param>
-    /// <param name="option">One of the ballot's options, or null to reject all of them and allow no action.</param>
-    /// <param name="answeredBy">Who answers, for the record.</param>
-    /// <param name="note">The reason, up to 500 characters.</param>
-    /// <param name="tenant">The ballot's tenant. Null means the tenant of the calling step, or <c>default</c> outside a step.</param>
-    /// <param name="cancellationToken">Stops waiting for the database.</param>
-    public Task AnswerAsync(
-        Guid ballotId,
-        string? option,
-        string answeredBy,
-        string? note = null,
-        string? tenant = null,
-        CancellationToken cancellationToken = default
-    ) =>
-        CallerContext.Leave(() =>
-            SendAsync(
-                new AnswerBallot
-                {
-                    BallotId = ballotId,
-                    Option = option,
-                    AnsweredBy = answeredBy,
-                    Note = note,
-                },
-                tenant,
-                cancellationToken
-            )
-        );
-
     /// <summary>Ends a ballot without a decision.</summary>
     public Task CancelAsync(
         Guid ballotId,
@@ -119,27 +90,6 @@ public sealed class BallotClient
                     BallotId = ballotId,
                     RequestedBy = requestedBy,
                     Note = note,
-                },
-                tenant,
-                cancellationToken
-            )
-        );
-
-    /// <summary>Reports afterwards which option was correct. The voters' track record counts in later ballots.</summary>
-    public Task ReportOutcomeAsync(
-        Guid ballotId,
-        string right,
-        string reportedBy,
-        string? tenant = null,
-        CancellationToken cancellationToken = default
-    ) =>
-        CallerContext.Leave(() =>
-            SendAsync(
-                new ReportOutcome
-                {
-                    BallotId = ballotId,
-                    Right = right,
-                    ReportedBy = reportedBy,
                 },
                 tenant,
                 cancellationToken
@@ -219,7 +169,7 @@ public sealed class BallotClient
         );
     }
 
-    private async Task SendAsync(IBallotMessage message, string? tenant, CancellationToken cancellationToken)
+    private async Task SendAsync(IBallotMessage message, string? tenant, CancellationToken cancellationToken, Statement? alongside = null)
     {
         if (message is not OpenBallot)
         {
@@ -228,6 +178,11 @@ public sealed class BallotClient
 
         await using var work = units.Create();
         Say(work, message, CurrentStep.TenantOf(tenant));
+        if (alongside is not null)
+        {
+            work.Execute(alongside);
+        }
+
         await work.CommitAsync(cancellationToken);
         Failpoint.Hit(Failpoints.Accepted);
     }

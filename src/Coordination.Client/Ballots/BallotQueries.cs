@@ -61,12 +61,31 @@ internal sealed class BallotQueries(IUnitOfWorkFactory units)
         );
     }
 
+    /// <summary>Returns the ballots that await people, of some runs or of the whole installation, the earliest deadline first.</summary>
+    public Task<IReadOnlyList<BallotInfo>> ForPeopleAsync(Guid[]? runIds, int limit, CancellationToken cancellationToken) =>
+        units.QueryAsync(
+            $"""
+            SELECT {Columns} FROM coordination.own_ballot WHERE status = 'people'
+            {Sql.If(runIds is not null, $"AND run_id {runIds ?? []:in}")}
+            ORDER BY ends_at, ballot_id LIMIT {limit}
+            """,
+            Read,
+            cancellationToken
+        );
+
     /// <summary>Empty while votes are sealed.</summary>
     public Task<IReadOnlyList<BallotLine>> RecordAsync(Guid ballotId, CancellationToken cancellationToken) =>
+        LinesAsync($"ballot_id = {ballotId}", cancellationToken);
+
+    /// <summary>Returns the lines of some kinds from the records of several ballots.</summary>
+    public Task<IReadOnlyList<BallotLine>> LinesAsync(Guid[] ballotIds, string[] kinds, CancellationToken cancellationToken) =>
+        LinesAsync($"ballot_id {ballotIds:in} AND kind {kinds:in}", cancellationToken);
+
+    private Task<IReadOnlyList<BallotLine>> LinesAsync(Sql condition, CancellationToken cancellationToken) =>
         units.QueryAsync(
-            $"SELECT seq, at, kind, line, hash, record_hash FROM {records} WHERE ballot_id = {ballotId} ORDER BY seq",
+            $"SELECT ballot_id, seq, at, kind, line, hash, record_hash FROM {records} WHERE {condition} ORDER BY seq",
             row => new BallotLine(
-                ballotId,
+                row.Id("ballot_id"),
                 row.Int("seq"),
                 row.Time("at"),
                 row.Text("kind"),

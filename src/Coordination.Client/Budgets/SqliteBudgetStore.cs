@@ -60,7 +60,9 @@ internal sealed class SqliteBudgetStore(IUnitOfWorkFactory units) : BudgetStore(
         }
 
         var estimate = budgets.Exists(budget => budget.IsStrict) ? most : likely;
+        var unsettled = await UnsettledAsync(work, command.RunId, cancellationToken);
         var refusal = budgets
+            .Select(budget => unsettled.Aggregate(budget, (sum, call) => call.AddTo(sum)))
             .Select(budget => BudgetRules.Judge(budget, estimate) is { } verdict ? new ChargeRefusal(verdict, budget) : null)
             .OfType<ChargeRefusal>()
             .MinBy(one => one.Verdict, StringComparer.Ordinal);
@@ -108,6 +110,41 @@ internal sealed class SqliteBudgetStore(IUnitOfWorkFactory units) : BudgetStore(
                   WHERE NOT s.settled AND s.state <> 'void' AND (b.period IS NULL OR s.at >= b.period_start)
                     AND (s.run_id = {claim.Command.RunId} OR instr(' ' || s.budgets || ' ', ' ' || b.id || ' ') > 0)) END
                 """;
+    }
+
+    /// <summary>Reads the calls that a run and its descendants have ended, and that the ledger has not settled yet.</summary>
+    private static ValueTask<IReadOnlyList<EndedCall>> UnsettledAsync(IUnitOfWork work, Guid runId, CancellationToken cancellationToken) =>
+        work.QueryAsync(
+            $"""
+            WITH RECURSIVE tree (id) AS (
+                SELECT {runId} UNION SELECT c.run_id FROM tree JOIN run_chain c ON c.origin_run_id = tree.id AND c.kind <> 'detached')
+            SELECT at, budgets, coalesce(usd, charged_usd, 0) AS usd, coalesce(tokens, charged_tokens, 0) AS tokens,
+                coalesce(charged_usd, 0) AS charged_usd, coalesce(charged_tokens, 0) AS charged_tokens,
+                coalesce(usd, charged_usd) IS NULL OR accuracy IS 'at-least' AS is_unknown
+            FROM spend INDEXED BY ix_spend_unsettled WHERE NOT settled AND state = 'ended' AND run_id IN tree
+            """,
+            row => new EndedCall(
+                row.Time("at"),
+                BudgetRules.Split(row.TextOrNull("budgets")),
+                new(row.Long("usd"), row.Long("tokens")),
+                new(row.Long("charged_usd"), row.Long("charged_tokens")),
+                row.Bool("is_unknown")
+            ),
+            cancellationToken
+        );
+
+    private sealed record EndedCall(DateTimeOffset At, string[] ChargedTo, Amount Spent, Amount Charged, bool IsUnknown)
+    {
+        /// <summary>A call without a charge, such as a voter's, counts for the budgets of the runs above it.</summary>
+        public BudgetRow AddTo(BudgetRow budget) =>
+            !(At < budget.PeriodStart) && (ChargedTo.Length == 0 ? budget.PeriodStart is null : ChargedTo.Contains(budget.Id))
+                ? budget with
+                {
+                    Spent = budget.Spent.Plus(Spent),
+                    Reserved = budget.Reserved.Minus(Charged),
+                    UnknownCalls = budget.UnknownCalls + (IsUnknown ? 1 : 0),
+                }
+                : budget;
     }
 
     private async Task<string[]> CoveringAsync(StepClaim claim, CancellationToken cancellationToken)

@@ -32,14 +32,56 @@ internal sealed partial class Attempts
             cancellationToken
         );
         var mayHaveActed = rows.Any(row => row.Fact is "succeeded" or "open" or "unknown" or "accepted" or "indoubt" or "givenup");
+        var cleanUp = rows.FirstOrDefault(row => row.Fact == "clean-up").Key;
+        var children = cleanUp is null ? default : await ChildRunsAsync(work, runId, step.StepId, cancellationToken);
         return new StepEffects
         {
-            CleanedUpBy = mayHaveActed ? rows.FirstOrDefault(row => row.Fact == "clean-up").Key : null,
+            CleanedUpBy = mayHaveActed || children.HaveActed || children.AreRunning ? cleanUp : null,
+            HasNotActed = !mayHaveActed && !children.HaveActed,
+            HasRunningChild = children.AreRunning,
             Unknown = [.. rows.Where(row => row.Fact is "open" or "unknown" or "accepted" or "indoubt").Select(row => row.Key)],
             HasSucceeded = rows.Any(row => row.Fact == "succeeded"),
             HasJournal = rows.Any(row => row.Fact == "journal"),
             EndedWithoutWorker = rows.Any(row => row.Fact == "unowned"),
         };
+    }
+
+    /// <summary>
+    /// Reads the awaited child runs of a step, and their descendants. A completed step has acted if it has written a shared record, and counts as having
+    /// acted if its agent keeps no journal.
+    /// </summary>
+    private async ValueTask<(bool AreRunning, bool HaveActed)> ChildRunsAsync(
+        IUnitOfWork work,
+        Guid runId,
+        string stepId,
+        CancellationToken cancellationToken
+    )
+    {
+        var facts = await work.QueryAsync(
+            $"""
+            WITH RECURSIVE tree (run_id, ended_at) AS (
+                SELECT r.run_id, r.ended_at FROM coordination.run_child c JOIN coordination.run r ON r.run_id = c.run_id
+                WHERE c.parent_run_id = {runId} AND r.parent_step_id = {stepId} AND r.parent_call IS NOT NULL
+                UNION ALL
+                SELECT r.run_id, r.ended_at FROM tree t JOIN coordination.run_child c ON c.parent_run_id = t.run_id
+                JOIN coordination.run r ON r.run_id = c.run_id AND r.parent_call IS NOT NULL)
+            SELECT 'running' AS fact, '' AS agent_type FROM tree WHERE ended_at IS NULL
+            UNION SELECT 'acted', '' FROM tree t JOIN coordination.effect e ON e.run_id = t.run_id
+                WHERE e.class <> 'pure' AND e.status NOT IN ('failed', 'retryable', 'notdone')
+            UNION SELECT 'acted', '' FROM tree t JOIN coordination.run_history h ON h.run_id = t.run_id WHERE h.type = 'record-written'
+            UNION SELECT 'completed', s.agent_type FROM tree t JOIN coordination.coord_v1_steps s ON s.run_id = t.run_id
+                WHERE s.completed_as IS NOT NULL AND s.attempt > 0
+            """,
+            row => (Fact: row.Text("fact"), AgentType: row.Text("agent_type")),
+            cancellationToken
+        );
+        var haveActed = facts.Any(row => row.Fact == "acted");
+        foreach (var (_, agentType) in facts.Where(row => row.Fact == "completed"))
+        {
+            haveActed = haveActed || !await AreClaimedAsync(work, agentType, cancellationToken);
+        }
+
+        return (facts.Any(row => row.Fact == "running"), haveActed);
     }
 }
 
@@ -57,8 +99,13 @@ internal sealed record StepEffects
     /// <summary>Whether any effect has succeeded.</summary>
     public bool HasSucceeded { get; init; }
 
-    /// <summary>The contract of the agent that cleans up; null if the step has no clean-up, or certainly no effect.</summary>
+    /// <summary>The contract of the agent that cleans up; null if the step has no clean-up, or neither it nor a child run can have an effect.</summary>
     public string? CleanedUpBy { get; init; }
+
+    /// <summary>Whether neither the step nor one of its child runs has an effect so far. Child runs are read only for a step with a clean-up.</summary>
+    public bool HasNotActed { get; init; }
+
+    public bool HasRunningChild { get; init; }
 
     /// <summary>Whether the journal has any record of the step.</summary>
     public bool HasJournal { get; init; }

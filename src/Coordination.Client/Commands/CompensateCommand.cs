@@ -11,6 +11,9 @@ internal sealed record CompensateCommand : StepCommand
     /// <summary>What the step had returned.</summary>
     public required JsonElement? Output { get; init; }
 
+    /// <inheritdoc cref="CompensateStep.RequestedAfterAttempt"/>
+    public int? RequestedAfterAttempt { get; init; }
+
     public static CompensateCommand From(CompensateStep message) =>
         new()
         {
@@ -20,7 +23,9 @@ internal sealed record CompensateCommand : StepCommand
             AgentType = message.AgentType,
             Contract = message.Contract,
             Input = message.Input,
+            OmittedInput = message.OmittedInput,
             Output = message.Output,
+            RequestedAfterAttempt = message.RequestedAfterAttempt,
             TimeoutMs = message.TimeoutMs,
             FencingToken = message.FencingToken,
             Records = message.Records,

@@ -29,6 +29,7 @@ internal sealed record ExecuteCommand : StepCommand
             AgentType = message.AgentType,
             Contract = message.Contract,
             Input = message.Input,
+            OmittedInput = message.OmittedInput,
             TimeoutMs = message.TimeoutMs,
             FencingToken = message.FencingToken,
             Records = message.Records,

@@ -31,6 +31,9 @@ internal abstract record StepCommand
     /// <inheritdoc cref="ExecuteStep.RootRunId"/>
     public Guid? RootRunId { get; init; }
 
+    /// <inheritdoc cref="ExecuteStep.OmittedInput"/>
+    public System.Text.Json.JsonElement? OmittedInput { get; init; }
+
     /// <summary>Identifies an attempt, together with run, step and number: a step and its compensation have separate claims and journals.</summary>
     public bool Compensating => this is CompensateCommand;
 }

@@ -28,6 +28,8 @@ internal sealed record StoredCommand
     public string? Priority { get; init; }
     public string? FairnessKey { get; init; }
     public Guid? RootRunId { get; init; }
+    public JsonElement? OmittedInput { get; init; }
+    public int? RequestedAfterAttempt { get; init; }
 
     /// <summary>Set for a vote.</summary>
     public int? Round { get; init; }
@@ -71,6 +73,7 @@ internal sealed record StoredCommand
             Priority = command.Priority,
             FairnessKey = command.FairnessKey,
             RootRunId = command.RootRunId,
+            OmittedInput = command.OmittedInput,
         };
         return command switch
         {
@@ -82,7 +85,13 @@ internal sealed record StoredCommand
                 Retry = step.Retry,
                 Budgeted = step.Budgeted,
             },
-            CompensateCommand undo => stored with { Input = undo.Input, Output = undo.Output, Compensating = true },
+            CompensateCommand undo => stored with
+            {
+                Input = undo.Input,
+                Output = undo.Output,
+                Compensating = true,
+                RequestedAfterAttempt = undo.RequestedAfterAttempt,
+            },
             VoteCommand vote => stored with { Input = vote.Asked, Round = vote.Round },
             _ => throw new ArgumentOutOfRangeException(nameof(command)),
         };
@@ -97,6 +106,7 @@ internal sealed record StoredCommand
             Priority = Priority,
             FairnessKey = FairnessKey,
             RootRunId = RootRunId,
+            OmittedInput = OmittedInput,
         };
 
     private StepCommand OfItsKind =>
@@ -121,6 +131,7 @@ internal sealed record StoredCommand
                 TimeoutMs = TimeoutMs,
                 Input = Input,
                 Output = Output,
+                RequestedAfterAttempt = RequestedAfterAttempt,
             }
         : new ExecuteCommand
         {

@@ -90,6 +90,37 @@ internal static class ActMessages
         string Lines(bool isCleanUp) => string.Join("; ", listed.Where(act => act.IsCleanUp == isCleanUp).Select(Line));
     }
 
+    /// <summary>Words a reversal after the end of its turn.</summary>
+    public static string LateNote(int turn, IEnumerable<string> tools, bool isCleanUp)
+    {
+        var names = Text.Bounded(string.Join(", ", tools.Select(FunctionName).Distinct(StringComparer.Ordinal)), MaxLengthInNote);
+        return isCleanUp
+            ? $"[The clean-up of turn {turn} has since completed. To release what that turn had reserved, it made these calls: {names}.]"
+            : $"[These calls of turn {turn} have since been reversed: {names}.]";
+    }
+
+    /// <summary>Returns a part of the history with a further message. A part that is no list of messages stays as a team has written it.</summary>
+    public static string WithNote(string? part, string note)
+    {
+        if (UntrustedJson.Parse(System.Text.Encoding.UTF8.GetBytes(part ?? "[]")) is not { ValueKind: JsonValueKind.Array } stored)
+        {
+            return part!;
+        }
+
+        var (messages, added) = (JsonArray.Create(stored)!, Message("assistant", TextContent(note)));
+        if (messages is [.., JsonObject last] && last.Remove(ConversationRules.NotesMember, out var notes))
+        {
+            added[ConversationRules.NotesMember] = notes;
+            if (last["contents"] is JsonArray { Count: 0 })
+            {
+                messages.Remove(last);
+            }
+        }
+
+        messages.Add(added);
+        return JsonExcerpt.Write(messages);
+    }
+
     /// <summary>Stands in for the message of an agent that has not added it to the history: the input's only text, or else its JSON.</summary>
     public static string MessageOf(JsonElement? input) =>
         input switch

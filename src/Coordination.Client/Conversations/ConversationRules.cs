@@ -14,6 +14,9 @@ internal static class ConversationRules
     /// <summary>The additional property that marks the <see cref="ActMessages"/> in a history.</summary>
     public const string UnfinishedMark = "coordination:unfinishedTurn";
 
+    /// <summary>The member of a part's last message in which a worker keeps what is no message.</summary>
+    public const string NotesMember = "coordination:notes";
+
     /// <summary>The additional property that holds the input of an interrupted turn as JSON, until an agent gives the message its text.</summary>
     public const string InterruptedInput = "coordination:interruptedInput";
 

@@ -26,6 +26,9 @@ internal abstract class ConversationStore
     /// <summary>Numbers and stores a turn. The conversation stays locked until the unit of work ends, which must commit only a stored or unaccepted turn.</summary>
     public abstract Task<SentTurn> SendAsync(IUnitOfWork work, NewTurn turn, CancellationToken cancellationToken);
 
+    /// <summary>Gives a rejected turn of the same message other ids, so that the message can be sent again. Returns whether there was one.</summary>
+    public abstract Task<bool> ReleaseAsync(IUnitOfWork work, NewTurn turn, CancellationToken cancellationToken);
+
     /// <summary>
     /// Deletes a conversation, and returns the runs to cancel; null if it does not exist. The host rejects the submissions that are still in
     /// transit.

@@ -25,6 +25,14 @@ internal sealed class PostgresConversationStore : ConversationStore
         return results[0];
     }
 
+    public override async Task<bool> ReleaseAsync(IUnitOfWork work, NewTurn turn, CancellationToken cancellationToken) =>
+        await work.QueryAsync(
+            $"SELECT coordination.conversation_release({Arguments(turn.To)}, {turn.MessageId}) AS is_released",
+            row => row.Bool("is_released"),
+            cancellationToken
+        )
+            is [true];
+
     public override async Task<IReadOnlyList<Guid>?> DeleteAsync(IUnitOfWork work, ConversationKey key, CancellationToken cancellationToken)
     {
         var runs = await work.QueryAsync(

@@ -73,6 +73,33 @@ internal sealed class SqliteConversationStore : ConversationStore
         return new SentTurn(outcome, id, runId, labels) { ToCancel = toCancel };
     }
 
+    public override async Task<bool> ReleaseAsync(IUnitOfWork work, NewTurn turn, CancellationToken cancellationToken)
+    {
+        var found = await work.QueryAsync(
+            $"""
+            SELECT t.run_id FROM conversation c JOIN conversation_turn t ON t.conversation_id = c.id
+            WHERE {Is(turn.To)} AND t.message_id = {turn.MessageId} AND t.status = 'rejected'
+            """,
+            row => row.Id("run_id"),
+            cancellationToken
+        );
+        if (found is not [var rejected])
+        {
+            return false;
+        }
+
+        var renamed = Guid.NewGuid();
+        Sql messageId = $"substr(message_id, 1, 150) || {$" ({renamed})"}";
+        // The next query must see the change, so it is not left for the commit.
+        await work.QueryAsync(
+            $"UPDATE conversation_turn SET run_id = {renamed}, message_id = {messageId} WHERE run_id = {rejected}",
+            _ => 1,
+            cancellationToken
+        );
+        work.Execute($"UPDATE run_rejection SET run_id = {renamed} WHERE run_id = {rejected}");
+        return true;
+    }
+
     public override async Task<IReadOnlyList<Guid>?> DeleteAsync(IUnitOfWork work, ConversationKey key, CancellationToken cancellationToken)
     {
         if (await work.QueryAsync($"SELECT id FROM conversation WHERE {Is(key)}", row => row.Id("id"), cancellationToken) is not [var id])

@@ -101,7 +101,9 @@ internal static class SqliteFeedSql
                     WHEN 'step-retry' THEN 'retry-wait' WHEN 'question-asked' THEN 'input-wait' WHEN 'ballot-opened' THEN 'ballot-wait'
                     WHEN 'step-completed' THEN 'done' WHEN 'step-reused' THEN 'done' WHEN 'step-failed' THEN 'failed' WHEN 'step-skipped' THEN 'skipped'
                     WHEN 'step-stopped' THEN 'cancelled' WHEN 'step-compensating' THEN 'compensating' WHEN 'compensation-retry' THEN 'compensation-wait'
-                    WHEN 'step-compensated' THEN 'compensated' WHEN 'compensation-failed' THEN 'compensation-failed' END AS status,
+                    WHEN 'step-compensated' THEN 'compensated' WHEN 'compensation-failed' THEN 'compensation-failed'
+                    WHEN 'clean-up-started' THEN 'cleaning-up' WHEN 'clean-up-retry' THEN 'clean-up-wait'
+                    WHEN 'clean-up-completed' THEN 'cleaned-up' WHEN 'clean-up-failed' THEN 'clean-up-failed' END AS status,
                 h.data ->> 'reason' AS reason, CASE WHEN h.type = 'accepted' THEN h.data ->> 'plan' END AS name, CAST(NULL AS text) AS text,
                 CAST(NULL AS integer) AS percent,
                 CASE WHEN h.type = 'ballot-opened' THEN upper(h.data ->> 'ballot') END AS ballot_id

@@ -57,6 +57,9 @@ internal sealed record EffectState
     /// <summary>Calls that failed or ended with an unknown outcome.</summary>
     public int Failures { get; init; }
 
+    /// <summary>How often the agent has made the call again after it had certainly failed.</summary>
+    public int Repeats { get; init; }
+
     /// <summary>Changes of the effect's row so far.</summary>
     public int Version { get; init; }
     public DateTimeOffset CalledAt { get; init; }
@@ -83,6 +86,12 @@ internal sealed record EffectState
     /// <summary>The attempt and epoch of the last call. A worker uses them to tell its own call from a predecessor's.</summary>
     public (int Attempt, long Epoch) CalledBy { get; init; }
 
+    /// <summary>The attempt of the latest record.</summary>
+    public int LastAttempt { get; init; }
+
+    /// <summary>Whether the next call may have other arguments: an operator has reopened a reversal that had certainly failed.</summary>
+    public bool MayChange { get; init; }
+
     /// <summary>The id of the question for manual resolution. It identifies this one call.</summary>
     public string QuestionId => QuestionOf(Key, Calls);
 
@@ -94,6 +103,9 @@ internal static class EffectHistory
 {
     /// <summary>The detail of a call that our own shutdown or cancellation ended. It does not count as a failure of the target.</summary>
     public const string Interrupted = "The call was interrupted by a shutdown or a cancellation.";
+
+    /// <summary>The detail of the record that reopens a failed reversal.</summary>
+    public const string Reopened = "The call had failed, and an operator requested the compensation again.";
 
     public static Dictionary<string, EffectState> Of(IEnumerable<JournalRecord> records)
     {
@@ -117,15 +129,19 @@ internal static class EffectHistory
                 Class = Enum.TryParse<EffectClass>(record.Class, ignoreCase: true, out var known) ? known : EffectClass.Irreversible,
                 ArgsHash = record.ArgsHash ?? "",
             };
-        state = state with { Version = state.Version + 1 };
+        state = state with { Version = state.Version + 1, LastAttempt = record.Attempt };
         if (record.Kind == JournalKind.Intent)
         {
             return state with
             {
                 Status = EffectStatus.Open,
                 Args = record.Args,
+                ArgsHash = state.MayChange ? record.ArgsHash ?? "" : state.ArgsHash,
+                MayChange = false,
                 IntentDetail = record.Detail,
                 Calls = state.Calls + 1,
+                Repeats = state.Repeats + (before?.Status == EffectStatus.Failed ? 1 : 0),
+                Failures = before?.Status == EffectStatus.Failed ? 0 : state.Failures,
                 CalledAt = record.At,
                 FirstCalledAt = before is null ? record.At : state.FirstCalledAt,
                 CalledBy = (record.Attempt, record.Epoch),
@@ -148,6 +164,7 @@ internal static class EffectHistory
             EndedAt = record.At,
             DoubtfulAt =
                 status == EffectStatus.NotDone ? null : state.DoubtfulAt ?? (status == EffectStatus.Unknown ? state.CalledAt : null),
+            MayChange = state.MayChange || record is { Kind: JournalKind.Signal, Detail: Reopened },
             Result = record.Result,
             Elsewhere = record.Elsewhere,
             Code = record.Code ?? (status == EffectStatus.NotDone && record.Kind == JournalKind.Outcome ? state.Code : null),

@@ -21,11 +21,20 @@ internal static class JournalKind
     /// <summary>The tool of a decision that reports a difference with which a replay went on.</summary>
     public const string DivergenceTool = "divergence";
 
+    /// <summary>The tool of a decision which says that the step has acted after it caught a failure.</summary>
+    public const string FallbackTool = "fallback";
+
     /// <summary>The tool of a decision whose result is the user's message of a turn, as the agent had worded it before an act.</summary>
     public const string TurnMessageTool = "turn-message";
 
     /// <summary>The tool of a decision with an excerpt of the arguments of a turn's submission, ballot or message, under the hash that its request has.</summary>
     public const string TurnCommandTool = "turn-command";
+
+    /// <summary>The tool of a decision that describes an ended child run of a turn, which the turn's messages may not show.</summary>
+    public const string TurnChildTool = "turn-child";
+
+    /// <summary>The tool of a decision that a compensation's child run has started or has failed.</summary>
+    public const string ReversingChildTool = "reversing-child";
 
     /// <summary>The tool of a decision that reports what strict checks would have refused.</summary>
     public const string WarningTool = "warning";

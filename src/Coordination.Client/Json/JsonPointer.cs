@@ -48,7 +48,7 @@ internal static class JsonPointer
     public static string Append(string pointer, string token) =>
         pointer + "/" + token.Replace("~", "~0", StringComparison.Ordinal).Replace("/", "~1", StringComparison.Ordinal);
 
-    private static int? Index(string token) =>
+    public static int? Index(string token) =>
         token.Length is > 0 and <= 9 && token.All(char.IsAsciiDigit) && (token[0] != '0' || token.Length == 1)
             ? int.Parse(token, CultureInfo.InvariantCulture)
             : null;

@@ -140,6 +140,7 @@ public static class PlanCheck
     private static void CheckInput(PlanStep step, string path, PlanGraph graph, RunLimits limits, ProblemList found)
     {
         CheckObject(step.Input, $"{path}.input", limits.MaxInputBytes, found);
+        CheckObject(step.OmittedInput, $"{path}.omittedInput", OmittedInput.MaxBytes, found);
         if (step.InputFrom is not { Count: > 0 } sources)
             return;
         foreach (var (name, source) in sources)

@@ -16,6 +16,7 @@ public static class PlanHash
     {
         // Hosts of earlier releases drop this member, and must still compute the hash that the submitter does.
         plan = plan.InheritDeadline is null ? plan : plan with { InheritDeadline = null };
+        plan = OmittedInput.RemovedFrom(plan);
         using var json = new ScratchJson();
         Write(json.Writer, JsonSerializer.SerializeToNode(plan, ContractJson.Options));
         return Convert.ToHexStringLower(SHA256.HashData(json.Flush()));

@@ -15,6 +15,10 @@ internal sealed class StepWiring(object plan, string stepId, Action<string> onLo
 
     /// <summary>The known members with their defaults written out.</summary>
     public Dictionary<string, JsonElement> WholeInput { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The known members as <see cref="OmittedInput"/> needs them, including the properties that the expression leaves to their initializers.</summary>
+    public Dictionary<string, JsonElement> FullInput { get; } = new(StringComparer.Ordinal);
+
     public Dictionary<string, string> InputFrom { get; } = new(StringComparer.Ordinal);
 
     /// <exception cref="ArgumentException">A plan cannot express the expression.</exception>
@@ -86,9 +90,10 @@ internal sealed class StepWiring(object plan, string stepId, Action<string> onLo
             throw new NotSupportedException($"the agent reads its {type.Type.Name} with another constructor");
         }
 
+        var arguments = new object?[creation.Arguments.Count];
         foreach (var (position, argument) in creation.Arguments.Index())
         {
-            Fill(
+            arguments[position] = Fill(
                 type.Properties.FirstOrDefault(one =>
                     one.AssociatedParameter is { IsMemberInitializer: false } known && known.Position == position
                 ) ?? throw new NotSupportedException($"parameter {position + 1} of {type.Type.Name} has no property of the same name"),
@@ -100,30 +105,69 @@ internal sealed class StepWiring(object plan, string stepId, Action<string> onLo
         {
             throw new NotSupportedException($"the agent reads its {type.Type.Name} with another constructor");
         }
+
+        NoteInitialValues(creation, arguments, type);
     }
 
-    private void Fill(JsonPropertyInfo member, Expression source)
+    /// <summary>The wired arguments are not known yet, so the initial values are known only if they cannot depend on them.</summary>
+    private void NoteInitialValues(NewExpression creation, object?[] arguments, JsonTypeInfo type)
+    {
+        var wired = creation.Arguments.Index().Where(one => OutputPath.IsIn(one.Item)).Select(one => one.Index).ToList();
+        var optional = type
+            .Properties.Where(one => IsRead(one) && !one.IsRequired && one.AssociatedParameter is not { IsMemberInitializer: false })
+            .ToList();
+        if (
+            optional.Count == 0
+            || creation.Constructor is not { } constructor
+            || (wired.Count > 0 && !ConstructorCode.OnlyStores(constructor, wired))
+        )
+        {
+            return;
+        }
+
+        if (
+            OmittedInput.WithAllMembers(constructor.Invoke(BindingFlags.DoNotWrapExceptions, null, arguments, null), type.Type)
+            is not { } initial
+        )
+        {
+            return;
+        }
+
+        foreach (var member in optional)
+        {
+            if (initial.TryGetProperty(member.Name, out var value))
+            {
+                FullInput.TryAdd(member.Name, value);
+            }
+        }
+    }
+
+    /// <summary>Returns the value; null if it is wired.</summary>
+    private object? Fill(JsonPropertyInfo member, Expression source)
     {
         // An initializer replaces the constructor's argument.
         Input.Remove(member.Name);
         WholeInput.Remove(member.Name);
+        FullInput.Remove(member.Name);
         InputFrom.Remove(member.Name);
         if (OutputPath.IsIn(source))
         {
             Wire(member, PathOf(member, source));
+            return null;
         }
-        else
+
+        var value = OutputPath.ValueOf(source);
+        var converted = member.CustomConverter is { } converter
+            ? JsonSerializer.SerializeToElement(value, member.PropertyType, With(converter))
+            : (JsonElement?)null;
+        WholeInput[member.Name] = converted ?? StoredValue.WriteInput(value, member.PropertyType, stepId, onLoss, member.Name);
+        FullInput[member.Name] = converted ?? OmittedInput.WithAllMembers(value, member.PropertyType) ?? WholeInput[member.Name];
+        if (!ContractInput.IsDeclaredDefault(member, value))
         {
-            var value = OutputPath.ValueOf(source);
-            var converted = member.CustomConverter is { } converter
-                ? JsonSerializer.SerializeToElement(value, member.PropertyType, With(converter))
-                : (JsonElement?)null;
-            WholeInput[member.Name] = converted ?? StoredValue.WriteInput(value, member.PropertyType, stepId, onLoss, member.Name);
-            if (!ContractInput.IsDeclaredDefault(member, value))
-            {
-                Input[member.Name] = converted ?? ContractInput.Of(value, member.PropertyType);
-            }
+            Input[member.Name] = converted ?? ContractInput.Of(value, member.PropertyType);
         }
+
+        return value;
     }
 
     private void Wire(JsonPropertyInfo member, OutputPath path)

@@ -23,6 +23,9 @@ internal sealed partial class ClientChecks(ILogger logger, bool isStrict)
         }
     }
 
+    /// <summary>Logs the problem, even under strict checks.</summary>
+    public void Warn(string problem) => Warn(logger, problem);
+
     /// <summary>Returns a notice if a member of an output seems to be renamed. A step gets a mark instead, because it may put what it has read into a prompt.</summary>
     /// <param name="runId">The run that has the output.</param>
     /// <param name="output">The output.</param>

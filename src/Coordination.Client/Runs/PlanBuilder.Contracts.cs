@@ -30,7 +30,8 @@ public sealed partial class PlanBuilder
     {
         ArgumentNullException.ThrowIfNull(input);
         var whole = StoredValue.WriteInput(input, typeof(TInput), id, LossAt(steps.Count));
-        return Add(id, agent, ContractInput.Of(input, typeof(TInput)), whole, inputFrom: null, options);
+        var full = OmittedInput.WithAllMembers(input, typeof(TInput)) ?? whole;
+        return Add(id, agent, ContractInput.Of(input, typeof(TInput)), (whole, full), inputFrom: null, options);
     }
 
     /// <summary>Adds a step whose input uses the outputs of earlier steps, and that therefore waits for them.</summary>
@@ -57,7 +58,7 @@ public sealed partial class PlanBuilder
         }
 
         var wiring = StepWiring.Of(id, input, this, LossAt(steps.Count));
-        return Add(id, agent, wiring.Input, WholeJson.Of(wiring.WholeInput), wiring.InputFrom, options);
+        return Add(id, agent, wiring.Input, (WholeJson.Of(wiring.WholeInput), WholeJson.Of(wiring.FullInput)), wiring.InputFrom, options);
     }
 #pragma warning restore RS0026
 
@@ -91,7 +92,7 @@ public sealed partial class PlanBuilder
         string id,
         AgentContract<TInput, TOutput> agent,
         object input,
-        JsonElement wholeInput,
+        (JsonElement Whole, JsonElement Full) forms,
         IReadOnlyDictionary<string, string>? inputFrom,
         PlanStepOptions? options
     )
@@ -114,7 +115,8 @@ public sealed partial class PlanBuilder
             agreement: options.Agreement,
             decision: options.Decision
         );
-        wholeInputs[steps.Count - 1] = wholeInput;
+        wholeInputs[steps.Count - 1] = forms.Whole;
+        fullInputs[steps.Count - 1] = (forms.Full, typeof(TInput));
         return new(id, this);
     }
 

@@ -209,7 +209,7 @@ public sealed partial class PlanBuilder
         new()
         {
             Name = name,
-            Steps = [.. steps.Select(WithNeededDefaults).Select(WithLosses)],
+            Steps = [.. WithOmittedInputs([.. steps.Select(WithNeededDefaults)]).Select(WithLosses)],
             DeadlineMs = Milliseconds(deadline),
             InheritDeadline = wholeInputs.Count > 0 && deadline is null ? true : null,
             Calls = calls,

@@ -27,8 +27,9 @@ internal sealed class QuestionWaits(RunQueries queries, RunResults results, Time
         }
     }
 
-    /// <summary>Returns the first open question that this client has not answered; null if the run has ended.</summary>
-    public async Task<OpenQuestion?> WaitAsync(Guid runId, TimeSpan timeout, CancellationToken cancellationToken)
+    /// <summary>Returns the first result of a search that is repeated while the run lasts; null if the run has ended.</summary>
+    public async Task<T?> WaitAsync<T>(Guid runId, TimeSpan timeout, Func<Task<T?>> find, CancellationToken cancellationToken)
+        where T : class
     {
         using var decided = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task end = results.WaitAsync(runId, timeout, decided.Token);
@@ -37,9 +38,9 @@ internal sealed class QuestionWaits(RunQueries queries, RunResults results, Time
             for (var pause = FirstPause; ; pause = pause * 1.5 < LongestPause ? pause * 1.5 : LongestPause)
             {
                 var isOver = end.IsCompleted;
-                if (!end.IsCompletedSuccessfully && await FindAsync(runId, cancellationToken) is { } question)
+                if (!end.IsCompletedSuccessfully && await UnlessOutageAsync(find) is { } found)
                 {
-                    return question;
+                    return found;
                 }
 
                 if (isOver)
@@ -66,24 +67,32 @@ internal sealed class QuestionWaits(RunQueries queries, RunResults results, Time
         }
     }
 
-    private async Task<OpenQuestion?> FindAsync(Guid runId, CancellationToken cancellationToken)
+    /// <summary>Returns the first open question of a run's tree that this client has not answered.</summary>
+    public async Task<OpenQuestion?> FindAsync(Guid runId, CancellationToken cancellationToken)
+    {
+        foreach (var open in await queries.TreeQuestionsAsync(runId, cancellationToken))
+        {
+            if (!await IsAnsweredAsync(open, cancellationToken))
+            {
+                return open;
+            }
+        }
+
+        return null;
+    }
+
+    private static async Task<T?> UnlessOutageAsync<T>(Func<Task<T?>> find)
+        where T : class
     {
         try
         {
-            foreach (var open in await queries.TreeQuestionsAsync(runId, cancellationToken))
-            {
-                if (!await IsAnsweredAsync(open, cancellationToken))
-                {
-                    return open;
-                }
-            }
+            return await find();
         }
         catch (Exception error) when (Outage.Is(error))
         {
             // The wait for the run's end reports an outage that outlasts the timeout.
+            return null;
         }
-
-        return null;
     }
 
     private async Task<bool> IsAnsweredAsync(OpenQuestion open, CancellationToken cancellationToken)

@@ -2,6 +2,8 @@ namespace Coordination.Workers;
 
 public sealed partial class RunClient
 {
+    internal QuestionWaits QuestionWaits { get; }
+
     /// <summary>
     /// Returns up to 1,000 open questions of a run and all its descendants. Answer each with its own <see cref="OpenQuestion.RunId"/>. A team's login may read them only
     /// if the team acts for people.
@@ -14,6 +16,7 @@ public sealed partial class RunClient
     /// <summary>
     /// Waits until the run or one of its descendants asks a question, or until the run ends. It skips the questions that this client has answered, so you can
     /// call it again directly after <see cref="AnswerAsync"/>. A team's login may call it only if the team acts for people.
+    /// <c>PeopleInbox.WaitAsync</c> also waits for ballots.
     /// </summary>
     /// <param name="runId">The run, which may be a conversation's turn.</param>
     /// <param name="timeout">How long to wait.</param>
@@ -24,6 +27,6 @@ public sealed partial class RunClient
     {
         await CallerContext.Leave();
         await PeopleRight.RequireAsync(units, cancellationToken);
-        return await questionWaits.WaitAsync(runId, timeout, cancellationToken);
+        return await QuestionWaits.WaitAsync(runId, timeout, () => QuestionWaits.FindAsync(runId, cancellationToken), cancellationToken);
     }
 }

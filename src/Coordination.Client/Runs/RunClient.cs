@@ -15,7 +15,6 @@ public sealed partial class RunClient
     private readonly RunSubmissions submissions;
     private readonly RunCommands commands;
     private readonly RunsAgain again;
-    private readonly QuestionWaits questionWaits;
 
     /// <summary>Creates the client. Register it with <c>services.AddRunClient()</c> and resolve it from the container.</summary>
     public RunClient(IUnitOfWorkFactory units, EnvelopeFactory envelopes, TimeProvider time)
@@ -27,12 +26,18 @@ public sealed partial class RunClient
         queries = new RunQueries(units);
         var bodies = new BodyStore(units);
         results = new RunResults(queries, bodies, time, here);
-        questionWaits = new QuestionWaits(queries, results, time);
+        QuestionWaits = new QuestionWaits(queries, results, time);
         feeds = new RunFeeds(units, queries, results, time);
         submissions = new RunSubmissions(units, envelopes, queries, results, bodies, new AdmissionGate(units, time));
         commands = new RunCommands(units, envelopes);
         again = new RunsAgain(units, envelopes, bodies);
         messages = new MessageSender(units, results, submissions.Recent, here, time);
+    }
+
+    internal bool ReusesRejectedIds
+    {
+        get => submissions.ReusesRejectedIds;
+        init => submissions.ReusesRejectedIds = value;
     }
 
     /// <summary>
@@ -56,7 +61,7 @@ public sealed partial class RunClient
         // Journals have the hash of these arguments, so a submission without a key keeps their shape.
         var request = new
         {
-            plan,
+            plan = OmittedInput.RemovedFrom(plan),
             options?.RunId,
             options?.BusinessScope,
             options?.Tenant,
@@ -185,6 +190,35 @@ public sealed partial class RunClient
     }
 
     /// <summary>
+    /// Records that you have reversed everything that a step of an ended run and its child runs have done. The run then lists neither these acts nor the
+    /// step as owed, and executes no compensation or clean-up for it.
+    /// </summary>
+    /// <exception cref="ArgumentException">The run does not exist, or has no such step.</exception>
+    /// <exception cref="InvalidOperationException">The run has not ended, or was erased.</exception>
+    public async Task RecordReversalAsync(
+        Guid runId,
+        string stepId,
+        string requestedBy,
+        string? note = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        await CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(stepId);
+        await PeopleRight.RequireAsync(units, cancellationToken);
+        runId = await JoinedRuns.ResolveAsync(units, runId, cancellationToken);
+        if (await ErasureTime.FindAsync(units, runId, cancellationToken) is { } erasedAt)
+        {
+            throw new InvalidOperationException(ErasureTime.NoUndo(runId, erasedAt));
+        }
+
+        await commands.RequireReversibleAsync(runId, stepId, cancellationToken);
+        await using var work = units.Create();
+        RecordReversal(work, runId, await TenantAsync(runId, cancellationToken), stepId, requestedBy, note);
+        await work.CommitAsync(cancellationToken);
+    }
+
+    /// <summary>
     /// Starts a new run with the plan of an ended run. It executes <paramref name="fromStep"/>, the steps that did not complete or were compensated, and all that depend
     /// on these. The other steps keep their outputs, and are neither executed nor compensated. Use <see cref="WaitAsync(Guid, TimeSpan, CancellationToken)"/> to learn whether the host accepted it.
     /// </summary>
@@ -298,7 +332,7 @@ public sealed partial class RunClient
 
         if (question is not null)
         {
-            questionWaits.NoteAnswer(question);
+            QuestionWaits.NoteAnswer(question);
         }
 
         Failpoint.Hit(Failpoints.Accepted);
@@ -368,6 +402,19 @@ public sealed partial class RunClient
     /// <summary>Adds a request to compensate a run's remaining steps to a unit of work.</summary>
     internal void Undo(IUnitOfWork work, Guid runId, string tenant, string requestedBy, string? note) =>
         commands.Undo(work, runId, tenant, requestedBy, note);
+
+    internal void RecordReversal(IUnitOfWork work, Guid runId, string tenant, string stepId, string requestedBy, string? note) =>
+        commands.RecordReversal(
+            work,
+            new RecordReversal
+            {
+                RunId = runId,
+                StepId = stepId,
+                RequestedBy = requestedBy,
+                Note = note,
+            },
+            tenant
+        );
 
     /// <summary>Adds a resubmission of a run's plan to a unit of work.</summary>
     /// <returns>The new run's id, which is derived from the original id.</returns>

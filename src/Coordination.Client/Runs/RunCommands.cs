@@ -41,6 +41,35 @@ internal sealed class RunCommands(IUnitOfWorkFactory units, EnvelopeFactory enve
             About(runId, tenant)
         );
 
+    public void RecordReversal(IUnitOfWork work, RecordReversal reversal, string tenant) =>
+        Send(work, reversal, About(reversal.RunId, tenant));
+
+    /// <summary>The host would refuse the record too, but nobody would notice.</summary>
+    public async Task RequireReversibleAsync(Guid runId, string stepId, CancellationToken cancellationToken)
+    {
+        var steps = await units.QueryAsync(
+            $"SELECT step_id, attempt FROM coordination.coord_v1_steps WHERE run_id = {runId}",
+            row => (Id: row.Text("step_id"), Attempt: row.Int("attempt")),
+            cancellationToken
+        );
+        if (steps.Count == 0)
+        {
+            throw new ArgumentException($"There is no run {runId}.", nameof(runId));
+        }
+
+        if (!steps.Any(step => step.Id == stepId && step.Attempt > 0))
+        {
+            throw new ArgumentException($"Run {runId} has not executed a step '{stepId}'.", nameof(stepId));
+        }
+
+        // A team for people sees the steps of runs whose status it may not read.
+        var run = await new RunQueries(units).FindAsync(runId, cancellationToken);
+        if (run is { IsTerminal: false })
+        {
+            throw new InvalidOperationException($"Run {runId} is {run.Status}. A reversal can be recorded after its end.");
+        }
+    }
+
     public void Answer(IUnitOfWork work, Guid runId, string tenant, string stepId, string questionId, object answer, string answeredBy) =>
         Send(
             work,

@@ -61,7 +61,10 @@ public sealed partial record RunInfo
     /// </summary>
     internal RunInfo AsStored() => this with { Detail = FailedStep is null ? null : Detail, StandingActs = [] };
 
-    /// <summary>The steps that were compensated together with all their child runs, in the order of compensation.</summary>
+    /// <summary>
+    /// The steps for which a compensation has run, their own or that of a child run, and none is left, in the order of compensation. A reversal that an operator has
+    /// recorded counts as the step's compensation. <see cref="StandingActs"/> lists what had none.
+    /// </summary>
     public IReadOnlyList<string> Compensated { get; init; } = [];
 
     /// <summary>The steps that still need compensation after the run has ended. Transient failures are retried for a day by default; then an operator must act.</summary>
@@ -69,7 +72,8 @@ public sealed partial record RunInfo
 
     /// <summary>
     /// For a run that has ended without completing, up to 100 acts that no compensation has reversed: the effects of the run and its child runs that are done or
-    /// in doubt, such as <c>pay: refund@1 (done)</c>, and the detached runs that they have submitted. It is empty in what an agent gets of its child runs.
+    /// in doubt, such as <c>pay: refund@1 (done)</c>, and the detached runs that they have submitted. Calls that may have reversed some of
+    /// them, as those of a clean-up, follow as <c>book: release@1 (done, as a reversal)</c>. It is empty in what an agent gets of its child runs.
     /// </summary>
     [JsonIgnore]
     public IReadOnlyList<string> StandingActs { get; init; } = [];

@@ -27,12 +27,19 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     private readonly RunTreeQueries trees = new(units);
     private readonly KeyedRead<Earlier> earlier = Earlier.Query(units.Dialect);
 
-    /// <summary>Returns those of the given runs that have ended or were rejected.</summary>
-    public Task<IReadOnlyList<RunInfo>> EndedAsync(Guid[] runIds, CancellationToken cancellationToken) =>
-        ReadAsync(
-            $"{Runs} WHERE run_id {runIds:in} AND ended_at IS NOT NULL UNION ALL {Rejections} AND run_id {runIds:in}",
+    /// <summary>
+    /// Returns those of the given runs that have ended or were rejected. Waiting callers poll this many times a second, and planning it costs
+    /// PostgreSQL ten times as much as executing it. A lookup for each key has a plan that the server reuses.
+    /// </summary>
+    public Task<IReadOnlyList<RunInfo>> EndedAsync(Guid[] runIds, CancellationToken cancellationToken)
+    {
+        Sql isAsked = units.Dialect.IsSqlite ? (Sql)$"run_id {runIds:in}" : (Sql)$"run_id = k.id";
+        Sql ended = $"{Runs} WHERE {isAsked} AND ended_at IS NOT NULL UNION ALL {Rejections} AND {isAsked}";
+        return ReadAsync(
+            units.Dialect.IsSqlite ? ended : (Sql)$"SELECT e.* FROM {runIds:keys} AS k CROSS JOIN LATERAL ({ended} OFFSET 0) AS e",
             cancellationToken
         );
+    }
 
     /// <summary>Returns those of the given runs that were accepted or rejected. A run can have several rejections.</summary>
     public Task<IReadOnlyList<RunInfo>> SubmittedAsync(Guid[] runIds, CancellationToken cancellationToken) =>
@@ -135,7 +142,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
         run is { IsTerminal: true, Status: not (RunInfo.Completed or RunInfo.Rejected) }
             ? run with
             {
-                StandingActs = await StandingActs.ReadAsync(units, run.JoinedRunId ?? run.RunId, cancellationToken),
+                StandingActs = (await RunAccount.ReadAsync(units, run.JoinedRunId ?? run.RunId, cancellationToken)).Descriptions,
             }
             : run;
 
@@ -242,13 +249,29 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
         await QuestionsOfAsync(runId is { } id ? [await JoinedRuns.ResolveAsync(units, id, cancellationToken)] : null, cancellationToken);
 
     /// <summary>Returns the open questions of a run and its descendants.</summary>
-    public async Task<IReadOnlyList<OpenQuestion>> TreeQuestionsAsync(Guid runId, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<OpenQuestion>> TreeQuestionsAsync(Guid runId, CancellationToken cancellationToken) =>
+        await QuestionsOfAsync(await TreeAsync(runId, cancellationToken), cancellationToken);
+
+    /// <summary>Returns a run, or the run that it has joined, and all its descendants.</summary>
+    public async Task<Guid[]> TreeAsync(Guid runId, CancellationToken cancellationToken) =>
+        await trees.WithDescendantsAsync(await JoinedRuns.ResolveAsync(units, runId, cancellationToken), cancellationToken);
+
+    /// <summary>Returns the latest answer that a step has accepted for a question id; null if there is none.</summary>
+    public async Task<JsonElement?> AnswerAsync(Guid runId, string stepId, string questionId, CancellationToken cancellationToken)
     {
-        runId = await JoinedRuns.ResolveAsync(units, runId, cancellationToken);
-        return await QuestionsOfAsync(await trees.WithDescendantsAsync(runId, cancellationToken), cancellationToken);
+        var answers = units.Dialect.TeamLogin is null
+            ? (Sql)$"coordination.coord_v1_payloads WHERE kind = 'answer'"
+            : (Sql)$"coordination.own_answer WHERE TRUE";
+        var found = await units.QueryAsync(
+            $"SELECT body FROM {answers} AND run_id = {runId} AND step_id = {stepId} AND name = {questionId}",
+            row => JsonElement.Parse(row.Text("body")),
+            cancellationToken
+        );
+        return found is [var answer] ? answer : null;
     }
 
-    private async Task<IReadOnlyList<OpenQuestion>> QuestionsOfAsync(Guid[]? runIds, CancellationToken cancellationToken)
+    /// <summary>Returns the open questions of some runs, or of all runs.</summary>
+    public async Task<IReadOnlyList<OpenQuestion>> QuestionsOfAsync(Guid[]? runIds, CancellationToken cancellationToken)
     {
         var open = await PreviewsAsync(runIds, cancellationToken);
         if (open.Count == 0)

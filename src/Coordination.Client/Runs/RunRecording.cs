@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 
 namespace Coordination.Client;
 
@@ -18,6 +19,10 @@ internal sealed record StepRecording(string Id, string AgentType, string Status)
     /// <summary>The last attempt, without those of the compensation; 0 if no worker was asked to execute the step.</summary>
     public int Attempt { get; init; }
     public string? Input { get; init; }
+
+    /// <summary>The caller's values of the members that <see cref="Input"/> omits; null if it omits none.</summary>
+    public JsonElement? OmittedInput { get; init; }
+
     public string? Output { get; init; }
 
     /// <summary>The contract that the step's worker needs; null for any, and in exports of release 0.3.</summary>

@@ -67,6 +67,7 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
             },
             sentBy: await SubmitterAsync(run.Watchers, cancellationToken)
         );
+        await OncePerGuards.ReleaseReversedAsync(work, runId, cancellationToken);
         work.Execute(RerunTable.Link(units.Dialect, again, runId, fromStep: null, requestedBy));
         // A run can have more labels than fit into a submission.
         work.Execute(LabelTable.Inherit(again, runId));

@@ -17,6 +17,8 @@ internal static class ScheduleRuns
 
     public static string Requester(string name) => Prefix + name;
 
+    public static bool IsOccurrence(SubmitRun submission) => submission.Requester.StartsWith(Prefix, StringComparison.Ordinal);
+
     /// <summary>The business scope that lets only one run of a schedule be unfinished.</summary>
     public static string Scope(Guid scheduleId) => $"{Prefix}{scheduleId:N}";
 

@@ -27,6 +27,14 @@ internal static class PlanRules
         }
     }
 
+    public static void OmittedInput(string path, System.Text.Json.JsonElement? omitted, Findings findings)
+    {
+        if (omitted is { } values)
+        {
+            findings.Object(path, values);
+        }
+    }
+
     private static void Budget(string path, RunBudget budget, Findings findings)
     {
         if (budget is { Usd: null, Tokens: null })
@@ -73,6 +81,8 @@ internal static class PlanRules
         {
             findings.Object(path + ".input", input);
         }
+
+        OmittedInput(path + ".omittedInput", step.OmittedInput, findings);
 
         if (step.InputFrom is { } inputFrom)
         {

@@ -5,7 +5,7 @@ namespace Coordination.Contracts.V1;
 
 /// <summary>Submits a run. Submitting the same <see cref="RunId"/> and plan again joins the existing run.</summary>
 /// <remarks>A submission with locks, shared records or a start time is sent as <c>run.submit.v2</c>, so that a host that would ignore them cannot read it.</remarks>
-[Contract("run.submit", 1, 7)]
+[Contract("run.submit", 1, 8)]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SubmitRun : IRunMessage
 {
@@ -140,6 +140,36 @@ public sealed record UndoRun : IRunMessage
 
     /// <summary>A human-readable note of up to 500 characters.</summary>
     public string? Note { get; init; }
+}
+
+/// <summary>
+/// Records that everything which a step of an ended run and its child runs have done was reversed outside the run. The step then needs no compensation
+/// and no clean-up.
+/// </summary>
+[Contract("run.record-reversal", 1, 0)]
+public sealed record RecordReversal : IRunMessage
+{
+    /// <summary>A value of <see cref="Only"/>.</summary>
+    public const string OwnEffects = "own-effects";
+
+    /// <summary>A value of <see cref="Only"/>.</summary>
+    public const string CleanUp = "clean-up";
+
+    public required Guid RunId { get; init; }
+
+    /// <summary>Absent: every step of the run.</summary>
+    public string? StepId { get; init; }
+
+    /// <summary>Who vouches for the reversal. 1 to 200 characters.</summary>
+    public required string RequestedBy { get; init; }
+
+    /// <summary>A human-readable note of up to 500 characters.</summary>
+    public string? Note { get; init; }
+
+    /// <summary>
+    /// Limits the record: <c>own-effects</c> leaves out the step's child runs, and <c>clean-up</c> says only that the work of its clean-up was done.
+    /// </summary>
+    public string? Only { get; init; }
 }
 
 /// <summary>The terminal event of a run in which every step has completed.</summary>

@@ -72,6 +72,13 @@ public sealed record PlanStep
     public JsonElement? Input { get; init; }
 
     /// <summary>
+    /// The caller's values of the members that <see cref="Input"/> omits because they have their default: an object of up to 12 KB that maps JSON pointers to
+    /// values. The token <c>*</c> stands for every item of an array or a dictionary. An agent reads those that it knows in place of its own defaults. They are
+    /// no part of the plan's identity. Since 1.8.
+    /// </summary>
+    public JsonElement? OmittedInput { get; init; }
+
+    /// <summary>
     /// Fills members of the input from the outputs of earlier steps. It maps a member name to <c>step</c> (the whole output) or to
     /// <c>step#/json/pointer</c>. The step depends on the steps that it names.
     /// </summary>

@@ -111,6 +111,26 @@ internal static class RunRules
         }
     }
 
+    public static void Check(RecordReversal message, Findings findings)
+    {
+        findings.Id("runId", message.RunId);
+        if (message.StepId is { } stepId)
+        {
+            findings.StepId("stepId", stepId);
+        }
+
+        if (message.Only is not (null or RecordReversal.OwnEffects or RecordReversal.CleanUp))
+        {
+            findings.Fault("only", $"must be {RecordReversal.OwnEffects} or {RecordReversal.CleanUp}");
+        }
+
+        findings.Text("requestedBy", message.RequestedBy, Bounds.PartyLength);
+        if (message.Note is { } note)
+        {
+            findings.Text("note", note, Bounds.NoteLength);
+        }
+    }
+
     public static void Check(SendRunMessage message, Findings findings)
     {
         findings.Id("runId", message.RunId);
@@ -187,6 +207,8 @@ internal static class RunRules
         {
             findings.VisibleText("openingHash", hash, Bounds.WordLength);
         }
+
+        findings.Missing("missing", message.Missing, Bounds.MissingOfStep);
 
         if (message.Detail is { } detail)
         {

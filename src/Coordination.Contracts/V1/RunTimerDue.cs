@@ -3,7 +3,7 @@ using System.ComponentModel;
 namespace Coordination.Contracts.V1;
 
 /// <summary>Reports the outcome of a ballot that a step awaits.</summary>
-[Contract("run.ballot-decided", 1, 0)]
+[Contract("run.ballot-decided", 1, 1)]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RunBallotDecided : IRunMessage
 {
@@ -25,6 +25,9 @@ public sealed record RunBallotDecided : IRunMessage
 
     /// <summary>A human-readable explanation of up to 500 characters.</summary>
     public string? Detail { get; init; }
+
+    /// <summary>The votes that the decision lacks because their voters have failed. Since minor version 1.</summary>
+    public IReadOnlyList<string>? Missing { get; init; }
 }
 
 /// <summary>Signals that a timer of a run has fired. The host sends it to itself, and no other service needs it.</summary>

@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace Coordination.Contracts.V1;
 
 /// <summary>Commands an agent type to execute one attempt of a step.</summary>
-[Contract("step.execute", 1, 5)]
+[Contract("step.execute", 1, 6)]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ExecuteStep : IStepMessage
 {
@@ -51,6 +51,9 @@ public sealed record ExecuteStep : IStepMessage
 
     /// <summary>The root of the tree of child runs. Absent: this run has no parent. Since 1.5.</summary>
     public Guid? RootRunId { get; init; }
+
+    /// <summary>The step's <see cref="PlanStep.OmittedInput"/>. Since 1.6.</summary>
+    public JsonElement? OmittedInput { get; init; }
 }
 
 /// <summary>A shared record as it was when its lock was granted.</summary>
@@ -292,7 +295,7 @@ public sealed record CancelStep : IStepMessage
 }
 
 /// <summary>Commands an agent type to compensate a completed step.</summary>
-[Contract("step.compensate", 1, 3)]
+[Contract("step.compensate", 1, 4)]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CompensateStep : IStepMessage
 {
@@ -326,6 +329,15 @@ public sealed record CompensateStep : IStepMessage
 
     /// <summary>The contract that executed the step, and must compensate it. Absent: it is unknown, or another agent type executed the step. Since 1.3.</summary>
     public string? Contract { get; init; }
+
+    /// <summary>The step's <see cref="PlanStep.OmittedInput"/>, unless the compensation has an input of its own. Since 1.4.</summary>
+    public JsonElement? OmittedInput { get; init; }
+
+    /// <summary>
+    /// The last attempt before an operator requested this compensation again. The worker repeats the calls that had failed by then, with their idempotency
+    /// keys. Absent: no operator has. Since 1.4.
+    /// </summary>
+    public int? RequestedAfterAttempt { get; init; }
 }
 
 /// <summary>Reports that a compensation succeeded.</summary>

@@ -16,6 +16,7 @@ internal static class StepRules
         }
 
         findings.Object("input", message.Input);
+        PlanRules.OmittedInput("omittedInput", message.OmittedInput, findings);
         findings.Range("timeoutMs", message.TimeoutMs, 1, Bounds.TimeoutMs);
         if (message.Answers is { } answers)
         {
@@ -215,8 +216,14 @@ internal static class StepRules
         Step(message, findings);
         findings.Name("agentType", message.AgentType);
         findings.Object("input", message.Input);
+        PlanRules.OmittedInput("omittedInput", message.OmittedInput, findings);
         findings.AnyJson("output", message.Output);
         findings.Range("timeoutMs", message.TimeoutMs, 1, Bounds.TimeoutMs);
+        if (message.RequestedAfterAttempt is { } attempt)
+        {
+            findings.Range("requestedAfterAttempt", attempt, 0, int.MaxValue);
+        }
+
         Locked(message.FencingToken, message.Records, findings);
         RunRules.Scheduling(message.Priority, message.FairnessKey, findings);
         ExecutedAs(message.Contract, findings);

@@ -88,6 +88,9 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         }
     }
 
+    protected override IReadOnlyList<CallerValue> CallerValuesOf(JsonElement input, JsonElement? omitted) =>
+        RemoteDefaultValues.Of(Schemas?.Input, omitted);
+
     private static AgentRegistration RegistrationOf(ProgramConnection program, JsonElement agent)
     {
         var contract = RemoteContracts.Named(agent.Text("contract"));
@@ -121,6 +124,13 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
     private static JsonNode? NodeOf(JsonElement json) =>
         json.ValueKind == JsonValueKind.Undefined ? null : JsonSerializer.SerializeToNode(json);
 
+    /// <inheritdoc cref="RepeatedEffects.Options"/>
+    private (string Loop, string Retry) RepeatOptions() =>
+        program.Version == 1 ? ("name an argument that differs in the option scope", "name any argument in the option scope")
+        : program.Hello.TextOrNull("sdk")?.StartsWith("python", StringComparison.Ordinal) is true
+            ? ("add a key, as in key=month", "add once=True")
+        : ("add a key, as in { key: month }", "add { once: true }");
+
     private Task<JsonElement> RunAsync(
         string method,
         JsonObject start,
@@ -135,8 +145,10 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         (start["attempt"], start["tenant"], start["deadline"]) = (context.Attempt, context.Tenant, context.Deadline);
         (start["fencingToken"], start["traceparent"]) = (context.FencingToken, Activity.Current?.Id);
         (context.Session.RepeatsReads, context.Session.Failures.NameOfMissing) = (true, "ctx.missing");
+        (start["defaults"], context.Session.Repeated.Options) = (context.Session.Defaults.Release, RepeatOptions());
         IRequestHandler[] handlers = [OfContext, .. services.GetService<IEnumerable<IRequestHandler>>() ?? []];
-        var execution = new RemoteExecution(program, context, services, handlers);
+        var execution = new RemoteExecution(program, context, services, handlers, agent);
+        execution.Unrecorded.ThrowIfStateIsLost();
         Array.ForEach(handlers, handler => handler.Describe(execution, start));
         return RemoteScope.RunAsync(execution, start, isCall: false, cancellationToken);
     }

@@ -51,10 +51,44 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
         let value = header.Value.ToString()
         select value.All(c => c is >= ' ' and <= '~') ? (header.Name, value) : throw JsonMembers.Invalid(header.Name, "printable ASCII");
 
+    /// <summary>
+    /// A framework answers some calls itself: a handoff, a call of an unknown tool, and a call of a wrapped tool with
+    /// invalid arguments. A function that has run inside a call is part of that call's recorded result.
+    /// </summary>
+    private static void ReportUnjournaledTools(RemoteRequest request, WireRequest wire)
+    {
+        if (EffectScope.Current is not null || OpenToolCalls.Of(request).Unjournaled(wire.Messages()) is not [_, ..] tools)
+        {
+            return;
+        }
+
+        var harmless = request
+            .Execution.Agent.Value("tools")
+            .AsMembers()
+            .Where(tool => tool.Value.ValueEquals("pure"))
+            .Select(tool => tool.Name);
+        var unwrapped = tools
+            .Intersect(wire.Options().Tools?.Select(tool => tool.Name) ?? [])
+            .Except([.. harmless, .. request.Json.Texts("wrappedTools")])
+            .Where(name => !IsHandoff(name));
+        foreach (var name in unwrapped.Select(name => Text.Bounded(name, 100)))
+        {
+            request.Execution.Unrecorded.Repeated(
+                $"The tool '{name}' has run outside the journal, so a replay runs it again. Wrap its function with ctx.tool. "
+                    + $"If that is harmless, give the agent the option tools, with '{name}' as 'pure'."
+            );
+        }
+    }
+
+    /// <summary>A request does not say which of its tools are handoffs, so this goes by the frameworks' default names.</summary>
+    private static bool IsHandoff(string tool) =>
+        tool.StartsWith("transfer_to_", StringComparison.Ordinal) || tool.StartsWith("transfer_back_to_", StringComparison.Ordinal);
+
     private async Task<string> CallAsync(RemoteRequest request)
     {
         var json = request.Json;
         var wire = new WireRequest(WireFormat.Named(json.Text("format")), json.Text("body")) { Headers = [.. HeadersOf(json)] };
+        ReportUnjournaledTools(request, wire);
         using var model = request.Context.Model(backends.ClientFor(json.Text("backend"), wire));
         List<AIContent> contents = [];
         string body;

@@ -7,14 +7,33 @@ namespace Coordination.Gateway;
 /// The tool calls of the delivered answers that the program has not made yet. A framework does not tell a tool which call it serves, so the gateway matches
 /// them, within one branch of one scope. Every replay delivers the same answers in the same order, and so finds the same calls.
 /// </summary>
-internal sealed class OpenToolCalls
+internal sealed class OpenToolCalls(RemoteExecution execution)
 {
     private readonly Lock gate = new();
 
     /// <summary>The calls of the latest answer come first.</summary>
     private readonly List<(FlowPosition At, FunctionInvocationContext Call)> open = [];
 
-    public static OpenToolCalls Of(RemoteRequest request) => request.Execution.State(() => new OpenToolCalls());
+    /// <summary>For each open call, <see cref="Unmatched"/> at the time of its answer.</summary>
+    private readonly Dictionary<FunctionInvocationContext, int> unmatchedBefore = [];
+    private int matched;
+
+    /// <summary>The number of journaled requests that have served no known call.</summary>
+    private int Unmatched => execution.Journaled - matched;
+
+    public static OpenToolCalls Of(RemoteRequest request) => request.Execution.State(() => new OpenToolCalls(request.Execution));
+
+    /// <summary>Whether every call of a model has been taken, or has got its result.</summary>
+    public bool IsEmpty
+    {
+        get
+        {
+            lock (gate)
+            {
+                return unmatchedBefore.Count == 0;
+            }
+        }
+    }
 
     /// <summary>Notes an answer. Call it in the flow of its request.</summary>
     public void Note(IEnumerable<AIContent> contents)
@@ -22,19 +41,22 @@ internal sealed class OpenToolCalls
         var calls = contents.OfType<FunctionCallContent>().ToList();
         // The engine tells answers apart by the identity of this list.
         List<ChatMessage> answer = [new(ChatRole.Assistant, [.. calls])];
-        var contexts = calls.Select(
-            (call, index) =>
-                new FunctionInvocationContext
-                {
-                    CallContent = call,
-                    Messages = answer,
-                    FunctionCallIndex = index,
-                    FunctionCount = calls.Count,
-                }
-        );
+        var contexts = calls
+            .Select(
+                (call, index) =>
+                    new FunctionInvocationContext
+                    {
+                        CallContent = call,
+                        Messages = answer,
+                        FunctionCallIndex = index,
+                        FunctionCount = calls.Count,
+                    }
+            )
+            .ToList();
         lock (gate)
         {
             open.InsertRange(0, contexts.Select(call => (FlowPosition.Current, call)));
+            contexts.ForEach(call => unmatchedBefore[call] = Unmatched);
         }
     }
 
@@ -48,12 +70,32 @@ internal sealed class OpenToolCalls
             // The program may have added defaults or converted values.
             var found = named.Find(call => call.CallContent.Arguments?.All(IsPassed) is true) ?? named.FirstOrDefault();
             open.RemoveAll(one => one.Call == found);
+            matched += found is not null && unmatchedBefore.Remove(found) ? 1 : 0;
             return found;
         }
 
         bool IsPassed(KeyValuePair<string, object?> given) =>
             arguments.TryGetProperty(given.Key, out var passed)
             && JsonElement.DeepEquals(passed, given.Value as JsonElement? ?? JsonMembers.Null);
+    }
+
+    /// <summary>
+    /// Returns the tools whose results a prompt reports, although the program has made no request since their answer
+    /// that could have been theirs. The prompt's own request is already counted.
+    /// </summary>
+    public List<string> Unjournaled(IEnumerable<ChatMessage> prompt)
+    {
+        var reported = prompt
+            .SelectMany(message => message.Contents)
+            .OfType<FunctionResultContent>()
+            .Select(result => result.CallId)
+            .ToHashSet();
+        lock (gate)
+        {
+            var answered = unmatchedBefore.Where(call => reported.Contains(call.Key.CallContent.CallId)).ToList();
+            answered.ForEach(call => unmatchedBefore.Remove(call.Key));
+            return [.. answered.Where(call => call.Value == Unmatched - 1).Select(call => call.Key.CallContent.Name)];
+        }
     }
 
     private sealed record FlowPosition(ScopeScheduler? Scope, string? Branch)

@@ -19,7 +19,7 @@ internal sealed class ToolRequests : IRequestHandler
 
     private static async Task<object?> CallAsync(RemoteRequest request)
     {
-        var (tool, args) = (RemoteTools.Read(request.Json.Value("tool")), request.Json.Value("args"));
+        var (tool, args) = (RemoteTools.Read(request), request.Json.Value("args"));
         if (args.ValueKind != JsonValueKind.Object)
         {
             throw JsonMembers.Invalid("args", "an object");
@@ -33,6 +33,8 @@ internal sealed class ToolRequests : IRequestHandler
             },
             ApprovalOf(request.Json.Member("approval"))
         );
+        // A framework may know the tool under another name, so the caller is certain only while no model waits for a result.
+        EffectFunction.IsCalledByAgent.Value = OpenToolCalls.Of(request).IsEmpty;
         if (OpenToolCalls.Of(request).Take(tool.Name, args) is { } call)
         {
             call.Function = function;

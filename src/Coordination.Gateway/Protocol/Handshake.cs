@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
@@ -9,7 +10,8 @@ namespace Coordination.Gateway;
 /// <summary>Waits for the program's <c>hello</c>. Any local process can connect, so a connection without the token is closed and changes nothing.</summary>
 internal static class Handshake
 {
-    public const int Version = 1;
+    public const int Version = 2;
+    private const int OldestVersion = 1;
     private static readonly TimeSpan HelloTime = TimeSpan.FromSeconds(10);
 
     /// <exception cref="GatewayException">The program speaks another version of the protocol.</exception>
@@ -29,13 +31,14 @@ internal static class Handshake
                 continue;
             }
 
-            if (hello.Value("protocol").GetRawText() is var spoken && spoken == $"{Version}")
+            var spoken = hello.Value("protocol").GetRawText();
+            if (int.TryParse(spoken, CultureInfo.InvariantCulture, out var version) && version is >= OldestVersion and <= Version)
             {
                 return (lines, hello);
             }
 
             var mismatch =
-                $"The program's SDK speaks version {Text.Bounded(spoken, 20)} of the gateway protocol, and this gateway version {Version}. Use an SDK and a tool of the same release.";
+                $"The program's SDK speaks version {Text.Bounded(spoken, 20)} of the gateway protocol, and this gateway versions {OldestVersion} to {Version}. Use an SDK and a tool of the same release.";
             lines.Send(Refusal(mismatch));
             await lines.DisposeAsync();
             throw new GatewayException(mismatch);

@@ -27,6 +27,9 @@ internal sealed class ProgramConnection : IAsyncDisposable
 
     public JsonElement Hello { get; }
 
+    /// <summary>The version of the protocol that the program speaks.</summary>
+    public int Version => Hello.Count("protocol") ?? Handshake.Version;
+
     /// <summary>Null if the gateway has not started the program.</summary>
     public Process? Process { get; }
 
@@ -111,7 +114,7 @@ internal sealed class ProgramConnection : IAsyncDisposable
                 new JsonObject
                 {
                     ["type"] = "welcome",
-                    ["protocol"] = Handshake.Version,
+                    ["protocol"] = Version,
                     ["knownDefaults"] = new JsonArray([.. ReleaseDefaults.All.Select(defaults => (JsonNode)defaults.Release)]),
                 }
             );

@@ -48,6 +48,12 @@ internal sealed class ContextRequests : IRequestHandler
             case "set":
                 context.Record<JsonElement?>(json.Text("name")).Set(json.Member("value"));
                 return true;
+            case "unrecorded" when json.Flag("isLost"):
+                execution.Unrecorded.Changed(json.Text("problem"));
+                return true;
+            case "unrecorded":
+                execution.Unrecorded.Repeated(json.Text("problem"));
+                return true;
             case "spent":
                 context.Spent(json.Amount("usd") ?? 0, json.Number("tokens") ?? 0);
                 return true;
@@ -115,8 +121,9 @@ internal sealed class ContextRequests : IRequestHandler
 
     private static Task<JsonElement> EffectAsync(RemoteRequest request) =>
         request.Context.Effect(
-            RemoteTools.Read(request.Json.Value("tool")),
+            RemoteTools.Read(request),
             request.Json.Member("args"),
+            request.Json.Member("identity"),
             (key, stop) => request.CallAsync(key, stop),
             request.Json.Flag("probe") ? (key, stop) => ProbeAsync(request, key, stop) : null,
             request.Json.Flag("decision") ? request.Context.Decision : null
@@ -125,8 +132,16 @@ internal sealed class ContextRequests : IRequestHandler
     /// <summary>Unlike in .NET, each read has its own key, so that a loop can poll with equal arguments.</summary>
     private static Task<JsonElement> ReadAsync(RemoteRequest request)
     {
-        var (session, tool) = (request.Context.Session, RemoteTools.Read(request.Json.Value("tool")));
-        var first = session.ReadIntent(tool with { Class = EffectClass.Pure }, request.Json.Member("args"));
+        var (session, tool) = (request.Context.Session, RemoteTools.Read(request));
+        var first = session.ReadIntent(
+            tool with
+            {
+                Class = EffectClass.Pure,
+            },
+            request.Json.Member("args"),
+            request.Json.Member("identity")
+        );
+        first = session.Defaults.AbortsLosingReads ? first with { Cancellation = request.Scope.Returned } : first;
         return session.ScheduleAsync(
             first.Request,
             added => session.RepeatedCalls.Allocate(added, first, call: null, isApprovedAgain: false, isUndeclared: false),
@@ -205,7 +220,7 @@ internal sealed class ContextRequests : IRequestHandler
             Assignee = json.TextOrNull("assignee"),
             Default = json.Member("default") is { } fallback ? (DurationOf(fallback, "afterMs"), DefaultAnswerOf(fallback)) : null,
             Form = json.Member("schema") is { } schema
-                ? new AnswerForm(schema, answer => RemoteContracts.AnswerFault(schema, answer))
+                ? new AnswerForm(schema, answer => RemoteContracts.AnswerFault(schema, answer)) { CheckAsync = request.Check() }
                 : null,
         };
         return request.Context.AskPersonAsync(json.Text("name"), question, request.Token);
@@ -225,6 +240,7 @@ internal sealed class ContextRequests : IRequestHandler
     private static Task<RunMessage<JsonElement>?> ReceiveAsync(RemoteRequest request)
     {
         var (context, name, token) = (request.Context, request.Json.Text("name"), request.Token);
+        Mailbox.ForeignCheck.Value = request.Check();
         return (request.Json.TextOrNull("key"), request.Json.Duration("timeoutMs")) switch
         {
             (null, null) => context.TryReceiveAsync<JsonElement>(name, token),

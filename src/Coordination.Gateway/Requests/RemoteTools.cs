@@ -1,16 +1,51 @@
-using System.Text.Json;
-
 namespace Coordination.Gateway;
 
 /// <summary>Reads a program's declaration of an effect.</summary>
 internal static class RemoteTools
 {
-    public static EffectTool Read(JsonElement json)
+    private static readonly string[] Members =
+    [
+        "name",
+        "class",
+        "scope",
+        "key",
+        "once",
+        "major",
+        "mostCalls",
+        "timeoutMs",
+        "oncePerMs",
+        "settleTimeMs",
+        "keyGoodForMs",
+        "verifiedWithinMs",
+        "backend",
+        "mostCostUsd",
+        "tier",
+        "policy",
+    ];
+
+    /// <exception cref="ArgumentException">
+    /// A member is invalid. From version 2 of the protocol, so is an unknown one, because it may be a misspelt limit.
+    /// </exception>
+    public static EffectTool Read(RemoteRequest request)
     {
+        var json = request.Json.Value("tool");
+        if (
+            request.Execution.Program.Version > 1
+            && json.AsMembers().Select(member => member.Name).Except(Members).FirstOrDefault() is { } unknown
+        )
+        {
+            throw new ArgumentException(
+                $"The gateway does not know the option '{Text.Bounded(unknown, 50)}' of an effect. Upgrade the coordination command.",
+                nameof(request)
+            );
+        }
+
         var tool = new EffectTool(json.Text("name"), ClassOf(json.TextOrNull("class") ?? "irreversible"));
         tool = tool with
         {
             Scope = json.Texts("scope"),
+            Key = json.TextOrNull("key"),
+            Once = json.Flag("once"),
             Major = json.Count("major") ?? tool.Major,
             Timeout = json.Duration("timeoutMs") ?? tool.Timeout,
             OncePer = json.Duration("oncePerMs"),

@@ -48,6 +48,7 @@ internal sealed class ProgramErrors
             effect?.Tool,
             effect?.Detail,
             effect?.ProviderCode,
+            effect?.Error?.Thrown,
             run?.RunId,
             run?.Status,
         };
@@ -65,6 +66,8 @@ internal sealed class ProgramErrors
     /// <summary>Returns the exception for an error with which a scope has returned. Call it in the scope's flow, which it tells of a requested delay.</summary>
     public Exception Read(JsonElement error, bool isCall, CancellationToken stop)
     {
+        var call = isCall ? EffectScope.Current : null;
+        call?.ForeignError = error.Member("thrown")?.Clone();
         if (Referenced(error) is { } original)
         {
             // The name of a .NET parameter means nothing to the program's author.
@@ -77,6 +80,11 @@ internal sealed class ProgramErrors
             message,
             error.TextOrNull("traceback") is { } traceback ? traceback[Math.Max(0, traceback.Length - MaxTraceback)..] : null
         );
+        if (call is not null)
+        {
+            NoteRequests(error, call.Observed);
+        }
+
         var delay = error.Amount("retryAfterMs") is { } ms
             ? TimeSpan.FromMilliseconds((double)Math.Clamp(ms, 0, TimeSpan.MillisecondsPerDay))
             : (TimeSpan?)null;
@@ -96,12 +104,25 @@ internal sealed class ProgramErrors
             "timeout" => new TimeoutException(cause.Message, cause),
             "cancelled" => new OperationCanceledException(stop),
             "notStarted" => NotStarted(),
-            _ when isCall => new CallFailedException(
-                new CallVerdict(Certain: false, Retryable: false, ReasonCode.NonRetryable, $"{cause.Type} in the call."),
-                cause
-            ),
+            _ when isCall => new CallFailedException(CallVerdict.Unexplained(cause.Type, message), cause),
             _ => cause,
         };
+    }
+
+    /// <summary>An SDK lists the other requests of a function only if it has observed the one that has failed.</summary>
+    private static void NoteRequests(JsonElement error, SentRequests sent)
+    {
+        if (error.Member("otherRequests") is null)
+        {
+            return;
+        }
+
+        sent.Sending(HttpMethod.Post);
+        sent.Refused(HttpMethod.Post);
+        foreach (var method in error.Texts("otherRequests"))
+        {
+            sent.Sending(method is "GET" or "HEAD" ? HttpMethod.Get : HttpMethod.Post);
+        }
     }
 
     private static HttpRequestException Refused(HttpStatusCode status, TimeSpan? delay, ProgramException cause)

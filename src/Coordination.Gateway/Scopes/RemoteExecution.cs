@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 
 namespace Coordination.Gateway;
@@ -18,16 +19,31 @@ internal sealed class RemoteExecution(
     ProgramConnection program,
     AgentContext context,
     IServiceProvider services,
-    IReadOnlyList<IRequestHandler> handlers
+    IReadOnlyList<IRequestHandler> handlers,
+    JsonElement agent
 )
 {
     private readonly ConcurrentDictionary<Type, object> states = new();
+    private int journaled;
 
     public ProgramConnection Program => program;
-    public AgentContext Context => context;
+    public AgentContext Context { get; } = context;
     public IServiceProvider Services => services;
     public IReadOnlyList<IRequestHandler> Handlers => handlers;
     public ProgramErrors Errors { get; } = new();
+    public UnrecordedWork Unrecorded { get; } = new(context.Session);
+
+    /// <summary>The agent's entry in the program's <c>hello</c>.</summary>
+    public JsonElement Agent => agent;
+
+    /// <summary>How many requests the execution has made whose results are recorded.</summary>
+    public int Journaled => Volatile.Read(ref journaled);
+
+    public void NoteRequest(string op) =>
+        Interlocked.Add(
+            ref journaled,
+            op is "effect" or "read" or "tool" or "model" or "child" or "send" or "ask" or "sleep" or "receive" ? 1 : 0
+        );
 
     /// <summary>Returns what a handler keeps for this execution.</summary>
     public T State<T>(Func<T> create)

@@ -26,6 +26,15 @@ internal sealed class RemoteRequest(RemoteScope scope, JsonElement json, Cancell
     /// <summary>Whether the request was answered at once, and so does not advance its flow.</summary>
     public bool IsImmediate { get; private set; }
 
+    /// <summary>Whether the request may change something outside, or suspend the step.</summary>
+    public bool ActsOrWaits =>
+        Op switch
+        {
+            "effect" or "tool" => json.Value("tool").TextOrNull("class") != "pure" || json.Member("approval") is not null,
+            "receive" => json.Member("timeoutMs") is not null,
+            _ => Op is "child" or "send" or "ask" or "sleep",
+        };
+
     public void Cancel() => cancellation.Cancel();
 
     /// <summary>Delivers the call's value or failure. The task must complete on the thread on which the scheduler delivers it.</summary>
@@ -56,6 +65,23 @@ internal sealed class RemoteRequest(RemoteScope scope, JsonElement json, Cancell
         (call["type"], call["of"], call["request"], call["function"], call["key"]) = ("call", scope.Id, Id, function, key);
         call["notAfter"] = (TimeProvider.System.GetUtcNow() + TimeToStart())?.ToUnixTimeMilliseconds();
         return RemoteScope.RunAsync(Execution, call, isCall: true, cancellationToken);
+    }
+
+    /// <summary>Returns what has the program validate an answer or a payload before it is recorded; null if the request offers no check.</summary>
+    public Func<JsonElement, Task<string?>>? Check() => json.Flag("check") ? CheckAsync : null;
+
+    private async Task<string?> CheckAsync(JsonElement value)
+    {
+        var call = new JsonObject
+        {
+            ["type"] = "call",
+            ["of"] = scope.Id,
+            ["request"] = Id,
+            ["function"] = "check",
+            ["value"] = JsonSerializer.SerializeToNode(value),
+        };
+        var verdict = await RemoteScope.RunAsync(Execution, call, isCall: true, Context.Session.Settings.Stop);
+        return verdict.TextOrNull("fault") is { } fault ? Text.Bounded(fault, 500) : null;
     }
 
     /// <summary>Sends a message about this request, which opens no activation.</summary>

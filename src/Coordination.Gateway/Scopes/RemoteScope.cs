@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Coordination.Contracts;
@@ -11,6 +12,7 @@ namespace Coordination.Gateway;
 /// 3. the gateway makes each request in the flow of its <c>after</c>, and releases the scope.
 /// A suspension or a backoff is not delivered, because the program's frameworks would catch it. The scope's queue guards its state.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The token source has neither a timer nor a wait handle.")]
 internal sealed class RemoteScope
 {
     /// <summary>For this long after a suspension, a request shows that the step was not idle.</summary>
@@ -30,6 +32,7 @@ internal sealed class RemoteScope
 
     /// <summary>The program has the first activation, and the others wait for it.</summary>
     private readonly Queue<Activation> activations = new();
+    private readonly CancellationTokenSource returned = new();
     private EffectFailure? backoff;
     private int lastRequest;
     private bool hasEnded;
@@ -47,6 +50,9 @@ internal sealed class RemoteScope
 
     public long Id { get; }
     public RemoteExecution Execution { get; }
+
+    /// <summary>Fires when the code has returned a value. That aborts a read which has lost a race, so that the step need not wait for it.</summary>
+    public CancellationToken Returned => returned.Token;
 
     /// <summary>Sends the message that starts a scope, and returns the value with which its code returns.</summary>
     public static async Task<JsonElement> RunAsync(RemoteExecution execution, JsonObject opening, bool isCall, CancellationToken stop)
@@ -124,6 +130,11 @@ internal sealed class RemoteScope
     private void Begin(Activation activation)
     {
         activation.Message["scope"] = Id;
+        if (scheduler is { Replay.IsOver: false } && !isCall)
+        {
+            activation.Message["isReplay"] = true;
+        }
+
         activations.Enqueue(activation);
         if (activations.Count == 1)
         {
@@ -180,6 +191,7 @@ internal sealed class RemoteScope
         }
 
         lastRequest = request.Id;
+        Execution.NoteRequest(request.Op);
         if (activation is null)
         {
             InFlow();
@@ -210,12 +222,22 @@ internal sealed class RemoteScope
         else if (request.Op == "return")
         {
             var error = request.Json.Member("error") is { } json ? Execution.Errors.Read(json, isCall, stop) : null;
+            if (isCall && request.Json.TextOrNull("unrecordable") is { } cause)
+            {
+                EffectScope.Current?.Unrecordable = Text.Bounded(cause, 400);
+            }
+
             Finish("finished", error, request.Json.Value("value"));
+            _ = error is null && open.Count > 0 ? returned.CancelAsync() : null;
+        }
+        else if (Execution.Unrecorded.Refusal(request) is { } refusal)
+        {
+            Finish("cancelled", refusal);
         }
         else if (!Execution.Handlers.Any(handler => handler.TryMake(request)))
         {
             throw new ArgumentException(
-                $"The gateway does not know the request '{Text.Bounded(request.Op, 50)}'. Update the tool.",
+                $"The gateway does not know the request '{Text.Bounded(request.Op, 50)}'. Upgrade the coordination command.",
                 nameof(request)
             );
         }

@@ -40,16 +40,16 @@ internal static class AnswerCommand
                 var said = invocation.Arguments.GetValue(option)!;
                 if (invocation.Arguments.GetValue(note) is { Length: 0 or > 500 })
                     throw new CommandFailure(ExitCode.Usage, "--note must have 1 to 500 characters.");
-                if (ballot.Status != "people")
+                if (ballot.Status is not ("people" or "decided"))
                     throw new CommandFailure(ExitCode.Failed, $"Ballot {ballot.BallotId} is {ballot.Status} and takes no answer.");
-                if (said != "none" && !ballot.Options.Contains(said))
+                if (ballot.Status == "people" && said != "none" && !ballot.Options.Contains(said))
                     throw new CommandFailure(
                         ExitCode.Usage,
                         $"'{said}' is not one of the options: {string.Join(", ", ballot.Options)}, or none."
                     );
                 var person = invocation.Arguments.GetValue(by) ?? LocalUser.Name;
                 // An option may itself be called none; then it is meant.
-                var chosen = ballot.Options.Contains(said) ? said : null;
+                var chosen = said != "none" || ballot.Options.Contains(said) ? said : null;
                 await admin.ActAsync(
                     new OperationRequest
                     {
@@ -61,17 +61,20 @@ internal static class AnswerCommand
                     person,
                     cancellationToken
                 );
+                var answers = await admin.Ballots.AnswersAsync(ballot.BallotId, tenant: null, cancellationToken);
+                var counted = answers.People.Any(one => PersonName.IsSame(one, person));
                 invocation.Output.Show(
                     new
                     {
                         ballot.BallotId,
                         option = chosen,
                         by = person,
+                        counted,
                     },
                     _ =>
                         invocation.Output.Line(
                             $"{person}: {said}.{(ballot.People == 2 && chosen is not null ? " Two people have to agree." : "")} "
-                                + $"The answer is saved. To see the result: {PrintedCommand.Of("ballots show", ballot.BallotId)}"
+                                + $"The answer is saved{(counted ? "" : ", but no host has counted it yet")}. To see the result: {PrintedCommand.Of("ballots show", ballot.BallotId)}"
                         )
                 );
                 return ExitCode.Ok;

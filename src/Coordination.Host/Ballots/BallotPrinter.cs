@@ -44,6 +44,8 @@ internal static class BallotPrinter
             output.Line($"options: {string.Join(", ", ballot.Options)}");
         Votes(record, output);
         Silent(record, output);
+        foreach (var warning in WarningsOf(record))
+            output.Line($"warning: {OneLine(warning)}");
         foreach (var close in record.Select(line => line.Close).OfType<RecordedClose>())
         {
             output.Line($"round {close.Round}, {close.Asked} asked: {close.Outcome}");
@@ -64,6 +66,9 @@ internal static class BallotPrinter
                 output.Line($"answer with: {PrintedCommand.Of("ballots answer", ballot.BallotId, choice)}");
         }
     }
+
+    public static IReadOnlyList<string> WarningsOf(IReadOnlyList<BallotRecord> record) =>
+        record is [{ Opening: { } opening }, ..] ? ObservedFamilies.Of(opening, record).Warnings : [];
 
     private static void Opening(BallotOpening opening, Output output)
     {
@@ -87,9 +92,11 @@ internal static class BallotPrinter
         foreach (var vote in record.Select(line => line.Vote).OfType<RecordedVote>())
         {
             var counts = vote.Treatment == VoteTreatment.Counted ? "" : $" ({vote.Treatment}{(vote.Detail is { } why ? $": {why}" : "")})";
-            output.Line(
-                $"{vote.Cast.Voter}, round {vote.Cast.Round}: {OneLine(vote.Cast.Choice)}, {vote.Cast.Confidence ?? 1:0.##} sure{counts}"
-            );
+            var model = vote.Cast.Model is { } name ? $", by model {OneLine(name)}" : "";
+            var said = VoteFailure.ReasonOf(vote.Cast) is null
+                ? $"{OneLine(vote.Cast.Choice)}, {vote.Cast.Confidence ?? 1:0.##} sure"
+                : "no vote";
+            output.Line($"{vote.Cast.Voter}, round {vote.Cast.Round}: {said}{counts}{model}");
             if (vote.Cast.Veto is { } veto)
                 output.Line($"  vetoes{Marked($"\n{veto.Reason} ({veto.Evidence})")}");
             if (vote.Cast.Rationale is { Length: > 0 } rationale)
@@ -110,7 +117,10 @@ internal static class BallotPrinter
         if (silent.Count > 0)
             output.Line($"no vote from: {string.Join(", ", silent)} (`coordination agents list` shows which agents are running)");
         var refused = asked
-            .Where(voter => heard.Contains(voter) && heard[voter].All(vote => !CountedVotes.IsValid(vote.Treatment)))
+            .Where(voter =>
+                heard.Contains(voter)
+                && heard[voter].All(vote => !CountedVotes.IsValid(vote.Treatment) && vote.Treatment != VoteTreatment.Failed)
+            )
             .ToList();
         if (refused.Count > 0)
             output.Line($"only invalid votes from: {string.Join(", ", refused)}");

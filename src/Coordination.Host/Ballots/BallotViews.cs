@@ -79,7 +79,12 @@ internal static class BallotViews
                 var ballot = await FindAsync(admin, invocation.Arguments.GetValue(id)!, cancellationToken);
                 var lines = await admin.Ballots.RecordAsync(ballot.BallotId, cancellationToken);
                 var records = lines.Select(line => BallotRecord.Parse(line.Line)).ToList();
-                var view = new { ballot, record = lines.Select(line => JsonSerializer.Deserialize<JsonElement>(line.Line)) };
+                var view = new
+                {
+                    ballot,
+                    record = lines.Select(line => JsonSerializer.Deserialize<JsonElement>(line.Line)),
+                    warnings = BallotPrinter.WarningsOf(records) is [_, ..] some ? some : null,
+                };
                 invocation.Output.Show(view, _ => BallotPrinter.Print(ballot, records, invocation.Output));
                 return ExitCode.Ok;
             }

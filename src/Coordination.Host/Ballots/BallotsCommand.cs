@@ -17,6 +17,7 @@ internal static class BallotsCommand
             AnswerCommand.Report(terminal),
             VerifyCommand.Build(terminal),
             CompareCommand.Build(terminal),
+            IndependenceCommand.Build(terminal),
             Simulate(terminal),
         };
 

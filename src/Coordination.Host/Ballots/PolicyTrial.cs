@@ -18,18 +18,24 @@ internal sealed record PolicyTrial(string? Was, string? Would, BallotOutcome Out
             || record.LastOrDefault(line => line.Decision is not null)?.Decision is not { } decision
         )
             return null;
-        var ballot = new Ballot
-        {
-            Rule = rule,
-            Options = [.. opening.Options.Select(option => option.Name)],
-            Domain = opening.Domain,
-            Flags = opening.Flags,
-            Electorate = [.. opening.Seats.Select(seat => seat.Elector)],
-            DeadlinePassed = true,
-        };
-        if (BallotCheck.Faults(ballot).Any())
+        opening = opening with { Policy = opening.Policy with { Rule = rule } };
+        if (BallotCheck.Faults(opening.Ballot(opening.Seats.Length, deadlinePassed: true)).Any())
             return null;
-        var result = Tally.Decide(ballot, [.. record.Select(VoteOf).OfType<Vote>()]);
+        var replies = record.Where(IsReply).Select(line => (line.Vote!.Cast, line.Seq)).DistinctBy(reply => reply.Cast.Voter).ToList();
+        var state = new BallotState
+        {
+            Opening = opening,
+            Asked = opening.Seats.Length,
+            Votes = [.. from reply in replies where VoteFailure.ReasonOf(reply.Cast) is null select SealedVote.Of(reply.Cast, reply.Seq)],
+            Failures =
+            [
+                .. from reply in replies
+                let reason = VoteFailure.ReasonOf(reply.Cast)
+                where reason is not null
+                select new FailedVote(reply.Cast.Voter, Round: 1, reason),
+            ],
+        };
+        var result = Safeguards.Count(state, deadlinePassed: true);
         return new PolicyTrial(
             decision.DecidedBy is "votes" or "arbiter" ? decision.Option : null,
             result.Option,
@@ -38,15 +44,7 @@ internal sealed record PolicyTrial(string? Was, string? Would, BallotOutcome Out
         );
     }
 
-    private static Vote? VoteOf(BallotRecord line) =>
-        line.Vote is { Cast: var cast } said && (CountedVotes.IsValid(said.Treatment) || said.Treatment == VoteTreatment.Late)
-            ? new Vote
-            {
-                Voter = cast.Voter,
-                Choice = cast.Choice,
-                Confidence = cast.Confidence ?? 1,
-                Veto = cast.Veto is { } veto ? new Veto(veto.Reason, veto.Evidence) : null,
-                At = line.At,
-            }
-            : null;
+    private static bool IsReply(BallotRecord line) =>
+        line.Vote is { Treatment: var treatment }
+        && (CountedVotes.IsValid(treatment) || treatment is VoteTreatment.Late or VoteTreatment.Failed);
 }

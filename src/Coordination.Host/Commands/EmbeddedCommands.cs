@@ -14,6 +14,7 @@ internal static class EmbeddedCommands
         "backends list",
         "backends show",
         "ballots compare",
+        "ballots independence",
         "ballots list",
         "ballots show",
         "ballots verify",
@@ -59,7 +60,9 @@ internal static class EmbeddedCommands
     [
         "runs answer",
         "runs cancel",
+        "runs undo",
         "effects resolve",
+        "effects release",
         "ballots answer",
         "stop",
         "resume",

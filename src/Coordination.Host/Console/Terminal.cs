@@ -44,5 +44,5 @@ internal sealed record Terminal(TextReader In, TextWriter Out, TextWriter Error)
     }
 
     /// <summary>What programs pipe may begin with the mark of its encoding, as files do.</summary>
-    private static StreamReader Piped() => new(Console.OpenStandardInput(), InputFile.Utf8, detectEncodingFromByteOrderMarks: true);
+    private static StreamReader Piped() => new(Console.OpenStandardInput(), TextFile.StrictUtf8, detectEncodingFromByteOrderMarks: true);
 }

@@ -26,7 +26,12 @@ internal static class EffectsCommand
     ];
 
     public static Command Build(Terminal terminal) =>
-        new("effects", "Show agents' external side effects, and resolve those that are in doubt.") { List(terminal), Resolve(terminal) };
+        new("effects", "Show agents' external side effects, and resolve those that are in doubt.")
+        {
+            List(terminal),
+            Resolve(terminal),
+            Release(terminal),
+        };
 
     private static Command List(Terminal terminal)
     {
@@ -200,6 +205,53 @@ internal static class EffectsCommand
                                     : $"Its run has ended. To compensate it: `{PrintedCommand.Of("runs undo", effect.RunId)}`"
                                 )
                         )
+                );
+                return ExitCode.Ok;
+            }
+        );
+        return command;
+    }
+
+    private static Command Release(Terminal terminal)
+    {
+        var run = RunsCommand.RunId();
+        var key = new Argument<string>("KEY") { Description = "The effect's key or a short form of it, from `effects list`." };
+        var note = new Option<string?>("--note") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
+        var command = new Command(
+            "release",
+            "Release the OncePer guard of an effect that was reversed, so that a new run can make it again."
+        )
+        {
+            run,
+            key,
+            note,
+        }.WithExamples("coordination effects release 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 K7QX --note \"paid back on Monday\"");
+        Invocation.Attach(
+            command,
+            terminal,
+            async (invocation, cancellationToken) =>
+            {
+                await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
+                var runId = await IdKind.Run.FindAsync(admin, invocation.Arguments.GetValue(run)!, cancellationToken);
+                var (effect, _) = await FindAsync(admin, runId, invocation.Arguments.GetValue(key)!, cancellationToken);
+                await admin.ActAsync(
+                    new OperationRequest
+                    {
+                        Kind = OperationKind.EffectRelease,
+                        Targets = [new OperationTarget { Run = effect.RunId, Effect = effect.Key }],
+                        Reason = invocation.Arguments.GetValue(note),
+                    },
+                    LocalUser.Name,
+                    cancellationToken
+                );
+                invocation.Output.Show(
+                    new
+                    {
+                        effect.RunId,
+                        effect.Key,
+                        released = true,
+                    },
+                    _ => invocation.Output.Line($"A new run can make {effect.Tool} again.")
                 );
                 return ExitCode.Ok;
             }

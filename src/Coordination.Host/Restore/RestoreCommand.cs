@@ -70,6 +70,10 @@ internal static class RestoreCommand
     private static Command Finish(Terminal terminal)
     {
         var accept = new Option<bool>("--accept-repeats") { Description = "Resume although some effects will happen twice." };
+        var decideAgain = new Option<bool>("--decide-again")
+        {
+            Description = "Resume although people and voters will be asked what they had already decided.",
+        };
         var timeout = new Option<long?>("--timeout")
         {
             Description = "How long to wait for the hosts before refusing. Default: 60.",
@@ -79,6 +83,7 @@ internal static class RestoreCommand
             new("finish", "While a host runs: complete the cancellations and erasures, then end only the restore's own pauses.")
             {
                 accept,
+                decideAgain,
                 timeout,
             },
             terminal,
@@ -86,7 +91,14 @@ internal static class RestoreCommand
             {
                 var (given, output) = (invocation.Arguments, invocation.Output);
                 var wait = TimeSpan.FromSeconds(given.GetValue(timeout) ?? 60);
-                var finished = await service.FinishAsync(file, given.GetValue(accept), wait, Operator, cancellationToken);
+                var finished = await service.FinishAsync(
+                    file,
+                    given.GetValue(accept),
+                    given.GetValue(decideAgain),
+                    wait,
+                    Operator,
+                    cancellationToken
+                );
                 var report = await service.ReportAsync(file: null, cancellationToken);
                 output.Show(
                     new

@@ -60,6 +60,7 @@ internal static class RestorePrinter
             "Runs missing from the backup",
             lost.Runs.Select(one => $"{one.Run.Id} {one.Run.Plan}, {one.Run.Status}; {one.Advice}")
         );
+        List(output, "Answers, decisions, fallbacks and clean-ups missing from the backup", lost.Decisions.Select(one => one.Describe()));
         List(output, "Budgets that differ", lost.Budgets.Select(one => $"{one.Old.Id}: was {Use(one.Old)}; is {Use(one.Restored)}"));
         output.Line($"Spend missing from the backup: {Money.Format(lost.SpendUsd)}");
     }

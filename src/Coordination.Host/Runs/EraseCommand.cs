@@ -35,6 +35,7 @@ internal static class EraseCommand
         {
             Description = "Also erase every version of the shared records that these runs have written.",
         };
+        var force = new Option<bool>("--force") { Description = "Also erase runs that still owe a compensation or a clean-up." };
         var command = new Command("erase", "Erase the content of ended runs permanently. After an interruption, repeat the command.")
         {
             runs,
@@ -44,6 +45,7 @@ internal static class EraseCommand
             tenant,
             detached,
             records,
+            force,
         }.WithExamples(
             "coordination runs erase --label customer=17 --dry-run",
             "coordination runs erase 0199c1f2-7a30-7c4e-9d1b-2f6a5e8b4c10 --note \"request 2041\" --yes"
@@ -75,6 +77,7 @@ internal static class EraseCommand
                     Tenant = given.GetValue(tenant),
                     IncludeDetached = given.GetValue(detached),
                     IncludeRecords = given.GetValue(records),
+                    Force = given.GetValue(force),
                 };
                 if (given.GetValue(query) is { } text)
                     return await admin.Erasures.PlanQueryAsync(text, options, cancellationToken);

@@ -1,45 +1,76 @@
 using Coordination.Host.CommandLine;
+using Coordination.Host.Serving;
 using Coordination.Workers;
 
 namespace Coordination.Host.Runs;
 
-/// <summary>The uncompensated effects of a run that ended early. The monitor's <c>RemainingEffects.tsx</c> applies the same rule.</summary>
+/// <summary>The standing effects of a run that ended early and of its child runs, and what was done to reverse them.</summary>
 internal static class RemainingEffects
 {
     private const int MaxPrinted = 20;
 
-    public static async Task<IReadOnlyList<EffectInfo>?> OfAsync(
-        EffectClient effects,
-        RunDetails details,
+    public static async Task<RunDetails> AddToAsync(RunDetails details, AdminClient admin, CancellationToken cancellationToken)
+    {
+        var runId = details.Run.JoinedRunId ?? details.Run.RunId;
+        var manual = await admin.Tree.ManualReversalsAsync(runId, cancellationToken);
+        details = details with { ManualReversals = manual.Count == 0 ? null : manual };
+        if (details.Run.Status is not ("failed" or "cancelled" or "expired"))
+            return details;
+        var account = await RunAccount.ReadAsync(admin.Units, runId, cancellationToken);
+        return details with
+        {
+            UncompensatedEffects = await EffectsAsync(account.Standing, admin, cancellationToken),
+            ReversalEffects = account.Reversals.Count == 0 ? null : await EffectsAsync(account.Reversals, admin, cancellationToken),
+        };
+    }
+
+    public static void Print(RunDetails details, Output output)
+    {
+        var runId = details.Run.JoinedRunId ?? details.Run.RunId;
+        foreach (var (stepId, recorded) in details.ManualReversals ?? [])
+        {
+            var note = recorded.Reason is null ? "" : $": {recorded.Reason}";
+            output.Line($"by hand      {stepId} was reversed, as {recorded.By} has recorded{note}".ReplaceLineEndings(" "));
+        }
+
+        PrintAll(details.UncompensatedEffects, FateOf, "were not compensated");
+        PrintAll(details.ReversalEffects, _ => "was made as a reversal", "were made as reversals");
+
+        // Only the agent knows which effects its clean-up has reversed.
+        string FateOf(EffectInfo effect) =>
+            effect.RunId == runId && details.CleanUps?.Contains(new(effect.StepId, "completed")) is true
+                ? "was passed to its clean-up"
+                : "was not compensated";
+
+        void PrintAll(IReadOnlyList<EffectInfo>? effects, Func<EffectInfo, string> fateOf, string fateOfOthers)
+        {
+            foreach (var effect in effects?.Take(MaxPrinted) ?? [])
+            {
+                var scope = effect.Scope.Length == 0 ? "" : $": {effect.Scope}";
+                var doubt = effect.Status == "succeeded" ? "" : " (outcome unknown)";
+                var child = effect.RunId == runId ? "" : $" of child run {effect.RunId}";
+                var line = $"effect       {effect.Tool} in step {effect.StepId}{child} {fateOf(effect)}{doubt}{scope}";
+                output.Line(line.ReplaceLineEndings(" "));
+            }
+            if (effects?.Count > MaxPrinted)
+                output.Line($"effect       {effects.Count - MaxPrinted:N0} more {fateOfOthers}; --json lists all");
+        }
+    }
+
+    private static async Task<List<EffectInfo>> EffectsAsync(
+        IEnumerable<RunAct> acts,
+        AdminClient admin,
         CancellationToken cancellationToken
     )
     {
-        if (details.Run.Status is not ("failed" or "cancelled" or "expired"))
-            return null;
-        var compensated = details
-            .Steps.Where(step => step.Status == "compensated")
-            .Select(step => step.StepId)
-            .ToHashSet(StringComparer.Ordinal);
-        var all = await effects.ListAsync(details.Run.RunId, status: null, int.MaxValue, cancellationToken);
-        return
-        [
-            .. all.Where(effect =>
-                effect is { Compensating: false, Class: not "pure", Summary: not "not done" } && !compensated.Contains(effect.StepId)
-            ),
-        ];
-    }
-
-    public static void Print(IReadOnlyList<EffectInfo> effects, IReadOnlyList<CleanUpRow> cleanUps, Output output)
-    {
-        foreach (var effect in effects.Take(MaxPrinted))
+        List<EffectInfo> effects = [];
+        foreach (var run in acts.GroupBy(act => act.RunId, act => act.Key))
         {
-            var scope = effect.Scope.Length == 0 ? "" : $": {effect.Scope}";
-            var doubt = effect.Status == "succeeded" ? "" : " (outcome unknown)";
-            // Only the agent knows which effects its clean-up has reversed.
-            var fate = cleanUps.Contains(new(effect.StepId, "completed")) ? "was passed to its clean-up" : "was not compensated";
-            output.Line($"effect       {effect.Tool} in step {effect.StepId} {fate}{doubt}{scope}".ReplaceLineEndings(" "));
+            var keys = run.ToHashSet();
+            var all = await admin.Effects.ListAsync(run.Key, status: null, int.MaxValue, cancellationToken);
+            effects.AddRange(all.Where(effect => keys.Contains(effect.Key)));
         }
-        if (effects.Count > MaxPrinted)
-            output.Line($"effect       {effects.Count - MaxPrinted:N0} more were not compensated; --json lists all");
+
+        return effects;
     }
 }

@@ -66,7 +66,7 @@ internal static class RunPrinter
             output.Line($"compensation requested by {undo.By}{(undo.Reason is null ? "" : $": {undo.Reason}")}");
         foreach (var cleanUp in details.CleanUps ?? [])
             output.Line($"clean-up     {cleanUp.StepId}: {cleanUp.Status}");
-        RemainingEffects.Print(details.UncompensatedEffects ?? [], details.CleanUps ?? [], output);
+        RemainingEffects.Print(details, output);
         foreach (var mark in run.Marks ?? [])
             output.Line($"mark         {mark.Kind}{(mark.StepId is null ? "" : $" at {mark.StepId}")}: {mark.Reason}");
         output.Write(Steps(details.Steps));

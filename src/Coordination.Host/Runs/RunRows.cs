@@ -132,6 +132,12 @@ internal sealed record RunDetails(RunRow Run, IReadOnlyList<StepRow> Steps, IRea
     /// <summary>The effects that may still apply although the run has failed, expired or was cancelled; null for other runs.</summary>
     public IReadOnlyList<EffectInfo>? UncompensatedEffects { get; init; }
 
+    /// <summary>The calls of clean-ups and unfinished compensations, which may have reversed some of those effects; null if there are none.</summary>
+    public IReadOnlyList<EffectInfo>? ReversalEffects { get; init; }
+
+    /// <summary>The steps that an operator has reversed by hand; null if there are none.</summary>
+    public IReadOnlyList<ManualReversal>? ManualReversals { get; init; }
+
     /// <summary>Who had the run undone after its end, and why.</summary>
     public RunCancel? Undo { get; init; }
 

@@ -214,7 +214,6 @@ internal static class RunsCommand
                     Children = await admin.Tree.ChildrenAsync(details.Run.RunId, moment: null, cancellationToken),
                     Transcript = await transcript.ReadAsync(invocation, admin, details.Run.RunId, cancellationToken),
                     Labels = await LabelReads.OfAsync(admin.Views, details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
-                    UncompensatedEffects = await RemainingEffects.OfAsync(admin.Effects, details, cancellationToken),
                     CleanUps = await CleanUps.OfAsync(admin.Views, details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     Undo = await admin.Tree.UndoAsync(details.Run.RunId, cancellationToken),
                     Rerun = await admin.Tree.RerunsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
@@ -226,6 +225,7 @@ internal static class RunsCommand
                         cancellationToken
                     ),
                 };
+                details = await RemainingEffects.AddToAsync(details, admin, cancellationToken);
                 // What is parked is often why a run does not move.
                 var parked = await admin.DeadLetters.ListAsync(reason: null, details.Run.RunId, limit: 5, cancellationToken);
                 invocation.Output.Show(
@@ -297,12 +297,18 @@ internal static class RunsCommand
     {
         var id = RunId();
         var note = new Option<string?>("--note") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
+        var byHand = new Option<string?>("--by-hand")
+        {
+            Description = "Execute nothing, and record that you have reversed all that this step and its child runs did.",
+            HelpName = "STEP",
+        };
         var command = new Command(
             "undo",
             "Compensate a run that ended early, if an effect in doubt or a failure prevented its compensation. The run keeps its status."
         )
         {
             id,
+            byHand,
             note,
         }.WithExamples("coordination runs undo 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --note \"nothing was booked\"");
         Invocation.Attach(
@@ -325,6 +331,7 @@ internal static class RunsCommand
                     new OperationRequest
                     {
                         Kind = OperationKind.RunUndo,
+                        Parameters = new OperationParameters { ByHand = invocation.Arguments.GetValue(byHand) },
                         Targets = [new OperationTarget { Run = runId }],
                         Reason = invocation.Arguments.GetValue(note),
                     },
@@ -335,7 +342,9 @@ internal static class RunsCommand
                     new { runId, undoing = true },
                     _ =>
                         invocation.Output.Line(
-                            $"Compensation requested. `{PrintedCommand.Of("runs show", runId).Flag("history")}` shows its progress."
+                            invocation.Arguments.GetValue(byHand) is { } step
+                                ? $"The reversal of step {step} is being recorded. `{PrintedCommand.Of("runs show", runId)}` shows what is left."
+                                : $"Compensation requested. `{PrintedCommand.Of("runs show", runId).Flag("history")}` shows its progress."
                         )
                 );
                 return ExitCode.Ok;

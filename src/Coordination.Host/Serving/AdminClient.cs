@@ -81,6 +81,8 @@ internal sealed class AdminClient : IAsyncDisposable
 
     public RegistryReads Registry => new(services.GetRequiredService<Reads>());
 
+    public IndependenceReads Independence => new(services.GetRequiredService<Reads>());
+
     public MarkReads Marks => new(services.GetRequiredService<Reads>());
 
     public AgentTypeReads Agents => services.GetRequiredService<AgentTypeReads>();

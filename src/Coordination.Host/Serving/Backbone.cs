@@ -1,9 +1,9 @@
 using System.Reflection;
 using Coordination.Contracts;
-using Coordination.Host.Ballots;
 using Coordination.Host.Settings;
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
+using Coordination.Sagas.Consensus;
 
 namespace Coordination.Host.Serving;
 

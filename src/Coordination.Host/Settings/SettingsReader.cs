@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using Coordination.Host.Ballots;
 using Coordination.Host.CommandLine;
 using Coordination.Persistence;
 using Coordination.Sagas.Consensus;

@@ -34,5 +34,18 @@ internal static class BallotEndpoints
             )
             .IsOfOwnBallot("id");
         api.MapGet("/voters", async (BallotReads ballots, CancellationToken ct) => Answer.Of(await ballots.VotersAsync(ct)));
+        api.MapGet(
+                "/independence",
+                async (string? policy, int? days, HttpContext context, IndependenceReads reads, CancellationToken ct) =>
+                    Answer.Of(
+                        await reads.ReportAsync(
+                            policy,
+                            Math.Clamp(days ?? IndependenceReads.DefaultDays, 1, IndependenceReads.MaxDays),
+                            Admission.Of(context).Tenants,
+                            ct
+                        )
+                    )
+            )
+            .StaysWithinTenants();
     }
 }

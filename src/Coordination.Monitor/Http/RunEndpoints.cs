@@ -239,6 +239,8 @@ internal static class RunEndpoints
             Parent = await tree.ParentAsync(file.Run.RunId, file.Moment, stop),
             Children = await tree.ChildrenAsync(file.Run.RunId, file.Moment, stop),
             Undo = told.Undo is { } undo ? new RunCancel(undo.By, undo.Note, undo.At) : null,
+            Standing =
+                !isPast && summary.Status is "failed" or "cancelled" or "expired" ? await tree.StandingAsync(file.Run.RunId, stop) : null,
             Rerun = await tree.RerunsAsync(file.Run.RunId, stop),
             HeldBy = isPast || summary.EndedAt is not null ? [] : await tree.HeldByAsync(file.Run.RunId, stop),
             GoodRunId = file.Erasure is null ? await page.Marks.GoodRunAsync(summary, stop) : null,

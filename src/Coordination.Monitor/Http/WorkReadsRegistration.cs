@@ -7,6 +7,7 @@ internal static class WorkReadsRegistration
     {
         services.AddSingleton<BallotReads>();
         services.AddSingleton<BallotBook>();
+        services.AddSingleton<IndependenceReads>();
         services.AddSingleton<EffectReads>();
         services.AddSingleton<TimerReads>();
         services.AddSingleton<GroupReads>();

@@ -36,7 +36,8 @@ internal static class CommandLines
             OperationKind.RunAgain when targets.Count == 1 => Again(target, given)
                 .Option("note", reason)
                 .Flag("force", given.Force is true),
-            OperationKind.RunUndo => PrintedCommand.Of("runs undo", target.Run).Option("note", reason),
+            OperationKind.RunUndo => PrintedCommand.Of("runs undo", target.Run).Option("by-hand", given.ByHand).Option("note", reason),
+            OperationKind.EffectRelease => PrintedCommand.Of("effects release", target.Run, target.Effect).Option("note", reason),
             OperationKind.RunAnswer => PrintedCommand.Of("runs answer", target.Run, target.Step, target.Question, Json(given.Answer)),
             OperationKind.EffectResolve => PrintedCommand
                 .Of("effects resolve", target.Run, target.Effect, given.Verdict)
@@ -59,6 +60,7 @@ internal static class CommandLines
                 .Of("runs erase", target.Run ?? target.Ballot)
                 .Flag("detached", given.Detached is true)
                 .Flag("records", given.Records is true)
+                .Flag("force", given.Force is true)
                 .Option("note", reason),
             _ => null,
         };

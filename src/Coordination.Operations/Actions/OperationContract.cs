@@ -98,7 +98,7 @@ public sealed record OperationSelect
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OperationParameters
 {
-    /// <summary>run.cancel: without waiting for agents. run.again: although something it has done may be done twice.</summary>
+    /// <summary>run.cancel: without waiting for agents. run.again: although something it has done may be done twice. run.erase: although a reversal is owed.</summary>
     public bool? Force { get; init; }
 
     /// <summary>run.answer: JSON of any kind.</summary>
@@ -154,6 +154,10 @@ public sealed record OperationParameters
     /// <summary>run.erase: also erase the shared records that the runs have written.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? Records { get; init; }
+
+    /// <summary>run.undo: the step whose acts a person has reversed. The run records that, and executes nothing for this step.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ByHand { get; init; }
 }
 
 /// <summary>What was asked and what became of it.</summary>

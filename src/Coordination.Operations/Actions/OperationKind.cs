@@ -23,6 +23,7 @@ internal sealed record OperationKind(
     public const string RunAgain = "run.again";
     public const string RunAnswer = "run.answer";
     public const string EffectResolve = "effect.resolve";
+    public const string EffectRelease = "effect.release";
     public const string BallotAnswer = "ballot.answer";
     public const string BallotReport = "ballot.report";
     public const string BallotCancel = "ballot.cancel";
@@ -38,10 +39,11 @@ internal sealed record OperationKind(
     public static IReadOnlyList<OperationKind> All { get; } =
     [
         new(RunCancel, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["run"], ["force", "perSecond"]),
-        new(RunUndo, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["run"], []),
+        new(RunUndo, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["run"], ["byHand"]),
         new(RunAgain, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["run"], ["force", "perSecond", "fromStep", "outputs"]),
         new(RunAnswer, [MonitorRole.Approver], NeedsReason: false, ForMany: false, ["run", "step", "question"], ["answer"]),
         new(EffectResolve, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["run", "effect"], ["verdict", "result"]),
+        new(EffectRelease, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["run", "effect"], []),
         new(BallotAnswer, [MonitorRole.Approver], NeedsReason: false, ForMany: false, ["ballot"], ["option"]),
         new(BallotReport, [MonitorRole.Operator], NeedsReason: false, ForMany: false, ["ballot"], ["right"]),
         new(BallotCancel, [MonitorRole.Admin], NeedsReason: true, ForMany: false, ["ballot"], []),
@@ -59,7 +61,7 @@ internal sealed record OperationKind(
         ),
         new(LetterDiscard, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["letter"], ["perSecond"]),
         new(BudgetRaise, [MonitorRole.Approver], NeedsReason: false, ForMany: false, ["budget"], ["usd", "tokens"]),
-        new(RunErase, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["run"], ["detached", "records", "perSecond"]),
+        new(RunErase, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["run"], ["detached", "records", "force", "perSecond"]),
         new(RecordErase, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["record", "tenant"], []),
     ];
 

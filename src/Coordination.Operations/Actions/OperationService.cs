@@ -57,19 +57,27 @@ internal sealed class OperationService(
                 "Nothing was changed. Send the request again with the same Idempotency-Key."
             );
         }
+        Operation operation;
         try
         {
             if (request.DryRun)
                 return await PreviewAsync(request, viewer, cancellationToken);
-            var operation = await CarryOutAsync(id, request, viewer, cancellationToken);
+            operation = await CarryOutAsync(id, request, viewer, cancellationToken);
             if (operation.Status == "done")
                 await action.FinishAsync(CancellationToken.None);
-            return operation;
         }
         finally
         {
             places.Release();
         }
+        if (
+            operation.Status != "done"
+            || request.Targets is not [_]
+            || await action.ConfirmAsync(request, viewer, cancellationToken) is not { } why
+        )
+            return operation;
+        await RefusedAsync(viewer, request, "refused", why, cancellationToken);
+        throw Refusal.Of(HttpStatusCode.Conflict, "REFUSED", "Nothing was done", why);
     }
 
     /// <summary>Executes one of several requests of an operator's process. The caller has checked them, and finishes the action once after the last.</summary>

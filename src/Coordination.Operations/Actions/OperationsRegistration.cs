@@ -36,6 +36,7 @@ internal static class OperationsRegistration
         services.AddSingleton<OperatorAction, RunAgainAction>();
         services.AddSingleton<OperatorAction, AnswerRunAction>();
         services.AddSingleton<OperatorAction, ResolveEffectAction>();
+        services.AddSingleton<OperatorAction, ReleaseEffectAction>();
         services.AddSingleton<OperatorAction, AnswerBallotAction>();
         services.AddSingleton<OperatorAction, ReportBallotAction>();
         services.AddSingleton<OperatorAction, CancelBallotAction>();

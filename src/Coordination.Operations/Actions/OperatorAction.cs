@@ -39,6 +39,11 @@ internal abstract class OperatorAction
     /// <summary>Runs outside any transaction before an operation is reported as finished. It may run more than once.</summary>
     public virtual Task FinishAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
+    /// <summary>Waits for the receiver of the message that an operation on one target has sent.</summary>
+    /// <returns>Why the receiver has refused it; null if it has not, or has not handled it in time.</returns>
+    public virtual Task<string?> ConfirmAsync(OperationRequest request, Viewer viewer, CancellationToken cancellationToken) =>
+        Task.FromResult<string?>(null);
+
     protected static JsonElement Json<T>(T value) => JsonSerializer.SerializeToElement(value, MonitorJson.Options);
 }
 

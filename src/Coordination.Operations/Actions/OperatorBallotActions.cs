@@ -22,11 +22,16 @@ internal abstract class OperatorBallotAction(BallotClient ballots, AnswerClaims 
         var id = target.Ballot!.Value;
         if (await ballots.GetAsync(id, cancellationToken) is not { Status: not "refused" } ballot)
             return new TargetPreview($"ballot {id}", null, "") { Refusal = $"There is no ballot {id}." };
-        return new TargetPreview($"ballot {id}", $"/consensus/{id}", Will(ballot, request))
+        var isRepeat = await IsRepeatAsync(ballot, request, viewer, cancellationToken);
+        return new TargetPreview(
+            $"ballot {id}",
+            $"/consensus/{id}",
+            isRepeat ? "nothing: this answer counts already" : Will(ballot, request)
+        )
         {
             RunId = ballot.RunId,
-            Known = ballot,
-            Refusal = await RefusalAsync(ballot, request, viewer, cancellationToken),
+            Known = isRepeat ? null : ballot,
+            Refusal = isRepeat ? null : await RefusalAsync(ballot, request, viewer, cancellationToken),
             Before = Json(new { status = ballot.Status, outcome = ballot.Outcome }),
             After = After(request),
         };
@@ -40,7 +45,8 @@ internal abstract class OperatorBallotAction(BallotClient ballots, AnswerClaims 
         CancellationToken cancellationToken
     )
     {
-        var ballot = (BallotInfo)look.Known!;
+        if (look.Known is not BallotInfo ballot)
+            return ValueTask.FromResult(look.Will);
         if (Subject(ballot, viewer) is { } subject)
             claims.Take(work, subject, viewer);
         ballots.Say(work, Message(ballot, request, viewer), ballot.Tenant);
@@ -55,6 +61,14 @@ internal abstract class OperatorBallotAction(BallotClient ballots, AnswerClaims 
         Viewer viewer,
         CancellationToken cancellationToken
     );
+
+    /// <summary>Whether the same person's request has taken effect before.</summary>
+    protected virtual Task<bool> IsRepeatAsync(
+        BallotInfo ballot,
+        OperationRequest request,
+        Viewer viewer,
+        CancellationToken cancellationToken
+    ) => Task.FromResult(false);
 
     protected abstract JsonElement After(OperationRequest request);
 
@@ -77,6 +91,27 @@ internal sealed class AnswerBallotAction(BallotClient ballots, AnswerClaims clai
 {
     public override string Kind => OperationKind.BallotAnswer;
 
+    public override async Task<string?> ConfirmAsync(OperationRequest request, Viewer viewer, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var answer = AnswerOf(request.Targets![0].Ballot!.Value, request, viewer);
+            await Ballots.ConfirmAsync(answer, tenant: null, after: 0, Confirmation.Optional, cancellationToken);
+            return null;
+        }
+        catch (InvalidOperationException refusal)
+        {
+            return refusal.Message;
+        }
+    }
+
+    protected override async Task<bool> IsRepeatAsync(
+        BallotInfo ballot,
+        OperationRequest request,
+        Viewer viewer,
+        CancellationToken cancellationToken
+    ) => (await Ballots.AnswersAsync(ballot.BallotId, tenant: null, cancellationToken)).Counts(AnswerOf(ballot.BallotId, request, viewer));
+
     protected override string Will(BallotInfo ballot, OperationRequest request) =>
         Option(request) is { } option
             ? ballot.People == 2
@@ -92,7 +127,10 @@ internal sealed class AnswerBallotAction(BallotClient ballots, AnswerClaims clai
     )
     {
         if (ballot.Status != "people")
-            return $"Ballot {ballot.BallotId} is {ballot.Status} and takes no answer.";
+        {
+            var decision = ballot.Option is { } decided ? $" The decision is {decided}, by {ballot.DecidedBy}." : "";
+            return $"Ballot {ballot.BallotId} is {ballot.Status} and takes no answer.{decision}";
+        }
         if (Option(request) is { } option && NoOption(ballot, option) is { } none)
             return none;
         if (PersonName.IsSame(ballot.Requester, viewer.Name))
@@ -108,9 +146,12 @@ internal sealed class AnswerBallotAction(BallotClient ballots, AnswerClaims clai
     protected override JsonElement After(OperationRequest request) => Json(new { option = Option(request) });
 
     protected override IBallotMessage Message(BallotInfo ballot, OperationRequest request, Viewer viewer) =>
-        new AnswerBallot
+        AnswerOf(ballot.BallotId, request, viewer);
+
+    private static AnswerBallot AnswerOf(Guid ballotId, OperationRequest request, Viewer viewer) =>
+        new()
         {
-            BallotId = ballot.BallotId,
+            BallotId = ballotId,
             Option = Option(request),
             AnsweredBy = viewer.Name,
             Note = request.Reason,

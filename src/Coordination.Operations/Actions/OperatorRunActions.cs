@@ -91,6 +91,8 @@ internal sealed class CompensateRunAction(Reads reads, RunClient runs) : Operato
         if (await TargetRun.FindAsync(reads, target.Run!.Value, cancellationToken) is not { } run)
             return TargetRun.None(target.Run.Value);
         var id = run.RunId;
+        if (request.Parameters.ByHand is { } step)
+            return await LookByHandAsync(run, step, cancellationToken);
         return new TargetPreview($"{run.Name} {id}", $"/runs/{id}", "compensate its uncompensated steps")
         {
             RunId = id,
@@ -117,8 +119,37 @@ internal sealed class CompensateRunAction(Reads reads, RunClient runs) : Operato
     )
     {
         var run = (TargetRun)look.Known!;
+        if (request.Parameters.ByHand is { } step)
+        {
+            runs.RecordReversal(work, run.RunId, run.Tenant, step, viewer.Name, request.Reason);
+            return ValueTask.FromResult($"reversal of step {step} recorded");
+        }
+
         runs.Undo(work, run.RunId, run.Tenant, viewer.Name, request.Reason);
         return ValueTask.FromResult("compensation requested");
+    }
+
+    private async Task<TargetPreview> LookByHandAsync(TargetRun run, string step, CancellationToken cancellationToken)
+    {
+        var id = run.RunId;
+        var executed = await reads.QueryAsync(
+            $"SELECT step_id FROM coordination.coord_v1_steps WHERE run_id = {id} AND attempt > 0",
+            row => row.Text("step_id"),
+            cancellationToken
+        );
+        return new TargetPreview($"{run.Name} {id}", $"/runs/{id}", "record that a person has reversed the step and its child runs")
+        {
+            RunId = id,
+            Known = run,
+            Refusal =
+                run.ErasedAt is { } at ? ErasureTime.NoUndo(id, at)
+                : !run.IsOver ? $"Run {id} is {run.Status}. A reversal can be recorded after its end."
+                : !executed.Contains(step)
+                    ? $"Run {id} has not executed this step. It has executed: {Text.Bounded(string.Join(", ", executed), 300)}."
+                : null,
+            Before = Json(new { status = run.Status }),
+            After = executed.Contains(step) ? Json(new { reversedByHand = step }) : null,
+        };
     }
 }
 

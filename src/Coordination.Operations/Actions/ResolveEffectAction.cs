@@ -72,7 +72,7 @@ internal sealed class ResolveEffectAction(Reads reads, RunClient runs, EffectCli
         var word = new OperatorAnswer(given.Verdict!, result, viewer.Name, request.Reason);
         if (run.IsOver)
         {
-            claims.Take(work, $"effect:{effect.Key}:{effect.Calls}", viewer);
+            claims.Take(work, $"effect:{effect.Key}:{effect.Calls}:{effect.ChangedAt.UtcTicks}", viewer);
             await runs.SettleAsync(work, run.Tenant, effect, word, viewer.Name, cancellationToken);
             return given.Verdict == "compensate" ? "given up; compensation requested" : $"{given.Verdict}; recorded";
         }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Coordination.Persistence;
 using Coordination.Workers;
 
@@ -98,36 +97,17 @@ internal sealed class RunAgainAction(Reads reads, RunClient runs) : OperatorActi
     /// <summary>Returns the parent run, and the uncompensated work: steps, and calls that their target would treat as new.</summary>
     private async Task<(Guid? Caller, IReadOnlyList<string> Left)> LeftAsync(Guid id, CancellationToken cancellationToken)
     {
-        var (caller, compensated, left) = (
+        var (caller, left) = (
             await reads.QueryAsync(
-                $"SELECT CASE WHEN parent_call IS NULL THEN NULL ELSE parent_run_id END AS caller, compensated, not_compensated FROM coordination.run WHERE run_id = {id}",
-                row =>
-                    (
-                        row.IdOrNull("caller"),
-                        Names(row.Text("compensated")),
-                        row.IsNull("not_compensated") ? [] : Names(row.Text("not_compensated"))
-                    ),
+                $"SELECT CASE WHEN parent_call IS NULL THEN NULL ELSE parent_run_id END AS caller, not_compensated FROM coordination.run WHERE run_id = {id}",
+                row => (row.IdOrNull("caller"), row.Texts("not_compensated")),
                 cancellationToken
             )
         )[0];
-        var calls = await reads.QueryAsync(
-            $"""
-            SELECT DISTINCT step_id, tool FROM coordination.coord_v1_effects
-            WHERE run_id = {id} AND NOT compensating AND status NOT IN ('failed', 'retryable', 'notdone') AND class NOT IN ('pure', 'idempotent') ORDER BY 1, 2
-            """,
-            row => (Step: row.Text("step_id"), Tool: row.Text("tool")),
-            cancellationToken
-        );
-        return (
-            caller,
-            [
-                .. left.Select(step => $"step {step}"),
-                .. calls
-                    .Where(call => !compensated.Contains(call.Step) && !left.Contains(call.Step))
-                    .Select(call => $"{call.Tool} (step {call.Step})"),
-            ]
-        );
+        var calls = (await reads.AccountAsync(id, cancellationToken))
+            .Standing.Where(act => act.RunId == id && !act.IsIdempotent && !left.Contains(act.StepId))
+            .OrderBy(act => act.StepId, StringComparer.Ordinal)
+            .ThenBy(act => act.Tool, StringComparer.Ordinal);
+        return (caller, [.. left.Select(step => $"step {step}"), .. calls.Select(act => $"{act.Tool} (step {act.StepId})").Distinct()]);
     }
-
-    private static string[] Names(string json) => JsonSerializer.Deserialize<string[]>(json)!;
 }

@@ -17,6 +17,7 @@ internal static class ReleaseGaps
         (Worker, new(0, 3), "marks of model answers"),
         (Worker, new(0, 4), "holding a step that contradicts its history"),
         (Worker, new(0, 5), "checks of approvals, chat histories and stored values"),
+        (Worker, new(0, 6), "callers' default values, and repeating a failed reversal"),
         (Host, new(0, 2), "detecting lost commands"),
         (Host, new(0, 3), "budgets and loop detection"),
         (Host, new(0, 3), "a lock holder's locks in its child runs"),
@@ -37,6 +38,8 @@ internal static class ReleaseGaps
         (Host, new(0, 5), "budgets of conversations, and keeping an interrupted message"),
         (Host, new(0, 5), "clean-ups"),
         (Host, new(0, 5), "admission limits"),
+        (Host, new(0, 6), "callers' default values, and keeping what a reversal needs"),
+        (Host, new(0, 6), "counting a failed voter as silent"),
     ];
 
     /// <summary>Lists the features that a process of this role and release does not enforce.</summary>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Coordination.Contracts.V1;
 using Coordination.Sagas.Consensus;
 
 namespace Coordination.Operations;
@@ -20,7 +19,7 @@ internal sealed class BallotAnalysis
         [
             .. record
                 .Where(line => line.Vote is { } vote && CountedVotes.IsValid(vote.Treatment))
-                .Select(line => Kept(line.Vote!.Cast, line.Seq)),
+                .Select(line => SealedVote.Of(line.Vote!.Cast, line.Seq)),
         ];
         standing = valid.GroupBy(vote => vote.Voter, StringComparer.Ordinal).ToDictionary(own => own.Key, Standing, StringComparer.Ordinal);
         Closes = [.. record.Where(line => line.Close is not null).Select(line => (line.Seq, line.Close!))];
@@ -40,7 +39,10 @@ internal sealed class BallotAnalysis
         ];
         Dissent = [.. Votes.Where(vote => vote.Dissents).Select(vote => vote.Voter).Distinct(StringComparer.Ordinal)];
         Flipping = WhatWouldFlip();
-        Reported = record.FirstOrDefault(line => line.Kind == BallotRecordKind.Outcome) is { } outcome ? Right(outcome) : null;
+        Warnings = ObservedFamilies.Of(opening, record).Warnings;
+        Reported = record
+            .FirstOrDefault(line => line.Kind == BallotRecordKind.Outcome)
+            ?.RightOf(opening.Options.Select(option => option.Name));
     }
 
     /// <summary>What the votes led to, or the arbiter's word: dissent is measured by it.</summary>
@@ -53,6 +55,7 @@ internal sealed class BallotAnalysis
     public IReadOnlyList<string> Flipping { get; }
     public IReadOnlyList<string> Dissent { get; }
     public string? Reported { get; }
+    public IReadOnlyList<string> Warnings { get; }
 
     private IReadOnlyList<(int Seq, RecordedClose Close)> Closes { get; }
 
@@ -78,6 +81,7 @@ internal sealed class BallotAnalysis
         var ballot = opening.Ballot(close.Asked, close.DeadlinePassed);
         var counted = new CountedVotes(ballot, EffectiveAt(seq, close));
         var choices = ballot.Electorate.Select(counted.ChoiceOf).ToArray();
+        var closedAt = record.First(line => line.Seq == seq).At;
         var heard = ballot.Electorate.Count(elector => counted.Of(elector) is not null);
         return new RoundView(
             close.Round,
@@ -85,7 +89,8 @@ internal sealed class BallotAnalysis
             close.Outcome,
             close.Leading,
             close.Arbiter,
-            close.DeadlinePassed,
+            // A round also ends without its missing votes when the last of their voters fails.
+            close.DeadlinePassed && !record.Any(line => line.Seq == seq - 1 && line.Vote is not null && line.At == closedAt),
             close.Arbiter
                 ? []
                 :
@@ -153,7 +158,7 @@ internal sealed class BallotAnalysis
                     $"This vote cites no evidence that is new to the ballot, so the vote of round {counts.Round} counts instead."
                 );
         var ballot = opening.Ballot(opening.Seats.Length, deadlinePassed: false);
-        return (name, recorded.Detail ?? Reasons.Remark(ballot, Kept(recorded.Cast, line.Seq).ToVote(), recorded.Treatment));
+        return (name, recorded.Detail ?? Reasons.Remark(ballot, SealedVote.Of(recorded.Cast, line.Seq).ToVote(), recorded.Treatment));
     }
 
     private IReadOnlyList<string> Unheard()
@@ -168,6 +173,8 @@ internal sealed class BallotAnalysis
     {
         if (Closes.LastOrDefault(close => !close.Close.Arbiter) is not { Close: { } last } counted)
             return [];
+        if (last.IsEscalated is true)
+            return ["The tally did not end this ballot: a failed voter or a shared model sent it to people."];
         return Flips.Of(opening.Ballot(last.Asked, last.DeadlinePassed), EffectiveAt(counted.Seq, last), opening.Seats.Length - last.Asked);
     }
 
@@ -181,26 +188,6 @@ internal sealed class BallotAnalysis
 
     private SealedVote Standing(IEnumerable<SealedVote> own) =>
         own.OrderBy(vote => vote.Round).Aggregate((before, next) => Debate.IsNewGround(next, valid, opening.Evidence) ? next : before);
-
-    private static SealedVote Kept(CastVote vote, int line) =>
-        new()
-        {
-            VoteId = vote.VoteId,
-            Round = vote.Round,
-            Voter = vote.Voter,
-            Choice = vote.Choice,
-            Confidence = vote.Confidence ?? 1,
-            Rationale = vote.Rationale,
-            Evidence = [.. vote.Evidence ?? []],
-            Veto = vote.Veto is { } veto ? new Veto(veto.Reason, veto.Evidence) : null,
-            Line = line,
-        };
-
-    private string? Right(BallotRecord outcome) =>
-        outcome.Report?.Right
-        ?? opening
-            .Options.Select(option => option.Name)
-            .FirstOrDefault(name => outcome.Note?.StartsWith($"{name} was right", StringComparison.Ordinal) is true);
 
     private static string NameOf(VoteTreatment treatment) =>
         string.Concat($"{treatment}".Select((c, i) => char.IsUpper(c) ? $"{(i == 0 ? "" : "-")}{char.ToLowerInvariant(c)}" : $"{c}"));

@@ -59,7 +59,7 @@ public sealed record OptionTally(string Option, double Weight, int Votes);
 /// <summary>A vote with whose it is and what became of it.</summary>
 /// <param name="Voter">Who.</param>
 /// <param name="Family">The models behind it.</param>
-/// <param name="Model">The model that was asked, as the voter says.</param>
+/// <param name="Model">The model that answered, as the voter's worker has reported it.</param>
 /// <param name="Expert">For a raised flag: its dissent goes to people.</param>
 /// <param name="MayVeto">In this ballot.</param>
 /// <param name="Round">Of the vote.</param>

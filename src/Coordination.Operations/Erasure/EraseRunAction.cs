@@ -12,8 +12,6 @@ internal sealed class EraseRunAction(IUnitOfWorkFactory units, AuditTrail audit)
 
     /// <summary>Bounds the time of a dry run over HTTP.</summary>
     private const int MostPreviewed = 200;
-    private readonly Eraser eraser = new(units);
-
     public override string Kind => OperationKind.RunErase;
 
     public override async Task<OperationRequest> ConcealAsync(OperationRequest request, CancellationToken cancellationToken)
@@ -103,7 +101,7 @@ internal sealed class EraseRunAction(IUnitOfWorkFactory units, AuditTrail audit)
         Look(target) with
         {
             Refusal = (
-                await eraser.InspectAsync(ErasureSurvey.IdOf(target), request.Parameters.Detached is true, cancellationToken)
+                await EraserOf(request).InspectAsync(ErasureSurvey.IdOf(target), request.Parameters.Detached is true, cancellationToken)
             ).Refusal,
             Known = request.Parameters.Records is true ? await SubjectKey.ReadAsync(units, cancellationToken) : null,
         };
@@ -117,13 +115,8 @@ internal sealed class EraseRunAction(IUnitOfWorkFactory units, AuditTrail audit)
     )
     {
         var target = request.Targets![0];
-        var tree = await eraser.EraseAsync(
-            work,
-            ErasureSurvey.IdOf(target),
-            request.Parameters.Detached is true,
-            look.OperationId,
-            cancellationToken
-        );
+        var tree = await EraserOf(request)
+            .EraseAsync(work, ErasureSurvey.IdOf(target), request.Parameters.Detached is true, look.OperationId, cancellationToken);
         IReadOnlyList<RecordName> records = [];
         if (look.Known is SubjectKey key)
         {
@@ -133,7 +126,9 @@ internal sealed class EraseRunAction(IUnitOfWorkFactory units, AuditTrail audit)
         return Describe("Erased", new(target, tree, records, null), request.Parameters);
     }
 
-    public override Task FinishAsync(CancellationToken cancellationToken) => eraser.PurgeAsync(cancellationToken);
+    public override Task FinishAsync(CancellationToken cancellationToken) => new Eraser(units).PurgeAsync(cancellationToken);
+
+    private Eraser EraserOf(OperationRequest request) => new(units, request.Parameters.Force is true);
 
     private static TargetPreview Look(OperationTarget target) =>
         new(CommandLines.Name(target), target.Run is { } run ? $"/runs/{run}" : $"/consensus/{target.Ballot}", "") { RunId = target.Run };

@@ -12,6 +12,9 @@ public sealed record ErasureOptions
     /// <summary>Also erases the shared records that the runs have written, with the versions of other writers.</summary>
     public bool IncludeRecords { get; init; }
 
+    /// <summary>Also erases runs that still owe a compensation or a clean-up, which they can then never make.</summary>
+    public bool Force { get; init; }
+
     /// <summary>Limits the erasure to one tenant. Null means every tenant for runs, and the default tenant for a record.</summary>
     public string? Tenant { get; init; }
 

@@ -90,7 +90,7 @@ internal sealed class ErasureService(
         if (options is not { IncludeDetached: false, IncludeRecords: false, Tenant: null })
             throw Invalid("A list is applied as it is. Omit IncludeDetached, IncludeRecords and Tenant.");
         // A list may be empty, or longer than a request may be.
-        var request = Checked(RequestOf(options) with { Targets = [new() { Run = Guid.Empty }] });
+        var request = Checked(RequestOf(options with { Force = true }) with { Targets = [new() { Run = Guid.Empty }] });
         list = list.Except(await ExportAsync(cancellationToken));
         var listed = list
             .Runs.Select(id => new OperationTarget { Run = id })
@@ -272,7 +272,12 @@ internal sealed class ErasureService(
         {
             Kind = OperationKind.RunErase,
             Reason = options.Reason,
-            Parameters = new() { Detached = options.IncludeDetached, Records = options.IncludeRecords },
+            Parameters = new()
+            {
+                Detached = options.IncludeDetached,
+                Records = options.IncludeRecords,
+                Force = options.Force ? true : null,
+            },
         };
 
     private static OperationRequest RequestOf(ErasureOptions options, IEnumerable<Guid> runs) =>

@@ -19,7 +19,7 @@ internal static class ErasureSurvey
         CancellationToken cancellationToken
     )
     {
-        var (eraser, seen, trees) = (new Eraser(units), new HashSet<Guid>(), new List<SurveyedTree>());
+        var (eraser, seen, trees) = (new Eraser(units, parameters.Force is true), new HashSet<Guid>(), new List<SurveyedTree>());
         foreach (var target in targets)
         {
             if (!seen.Add(IdOf(target)))

@@ -12,6 +12,9 @@ internal static class QueriesExtensions
         CancellationToken cancellationToken = default
     ) => queries.QueryAsync(query.For(queries.Dialect), queries.Dialect.ByName(read), cancellationToken);
 
+    public static Task<RunAccount> AccountAsync(this IQueries queries, Guid runId, CancellationToken cancellationToken) =>
+        RunAccount.ReadAsync(queries.Dialect, runId, (query, read) => queries.QueryAsync(query, read, cancellationToken));
+
     /// <summary>Returns the first row; null if there is none.</summary>
     public static async Task<T?> FindAsync<T>(
         this IQueries queries,

@@ -15,6 +15,7 @@ internal sealed class RepeatRules(
     private readonly Dictionary<Guid, Guid?> starters = file
         .Runs.DistinctBy(run => run.Id)
         .ToDictionary(run => run.Id, run => run.StartedBy);
+    private readonly HashSet<Guid> refused = [.. file.Refused ?? []];
     private readonly HashSet<Guid> ended = [.. file.Ended, .. file.Erasures.Runs];
 
     public LostEffect Judge(SavedEffect effect)
@@ -28,10 +29,15 @@ internal sealed class RepeatRules(
         return new(effect, again ? "yes" : "no") { CausedBy = owner };
     }
 
+    /// <summary>Whether the run continues, or would start again if it or a run above it is resubmitted.</summary>
+    public bool MayGoOn(Guid run) =>
+        !cancelled.Contains(run) && OwnerOf(run) is var owner && !cancelled.Contains(owner) && isRunning.GetValueOrDefault(owner, true);
+
     public LostRun Judge(SavedRun run) =>
         new(
             run,
-            cancelled.Contains(run.Id) ? "cancelled or erased: do not resubmit"
+            refused.Contains(run.Id) ? "refused or compensated: a resubmission is rejected"
+                : cancelled.Contains(run.Id) ? "cancelled or erased: do not resubmit"
                 : run.StartedBy is { } starter ? $"started by run {starter}"
                 : "check its effects, then resubmit with this id, its key or its message id"
         );

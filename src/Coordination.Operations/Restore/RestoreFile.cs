@@ -1,11 +1,21 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Coordination.Operations;
 
 internal sealed record SavedStop(Guid Id, string Covers, Guid? RunId, DateTimeOffset? EndsAt);
 
 internal sealed record SavedStep(Guid RunId, string StepId);
+
+/// <summary>
+/// An answer, a ballot's decision, a fallback or a clean-up, any of which may have stopped work. Without a step,
+/// <paramref name="Id"/> is a ballot.
+/// </summary>
+internal sealed record SavedDecision(Guid Id, string? StepId, string Kind, DateTimeOffset At)
+{
+    public string Describe() => StepId is null ? $"ballot {Id}: decided at {At:u}" : $"run {Id}, step {StepId}: {Kind} at {At:u}";
+}
 
 /// <summary>A run, with the run that called or submitted it.</summary>
 internal sealed record SavedRun(Guid Id, Guid? StartedBy, string Plan, string Status);
@@ -30,7 +40,7 @@ internal sealed record RestoreFile
     public required string Format { get; init; }
     public required Guid Installation { get; init; }
 
-    /// <summary>Limits the runs, turns, effects and budgets. The other lists are always complete.</summary>
+    /// <summary>Limits the runs, turns, effects, refusals, decisions and budgets. The other lists are always complete.</summary>
     public required DateTimeOffset? Since { get; init; }
     public required DateTimeOffset SavedAt { get; init; }
 
@@ -54,7 +64,19 @@ internal sealed record RestoreFile
     public required IReadOnlyList<Guid> PausedSchedules { get; init; }
     public required IReadOnlyList<Guid> Cancelled { get; init; }
 
-    /// <summary>The cancelled runs that had ended, with no compensation in progress.</summary>
+    // The next three lists are null in a file of an earlier release, and are then omitted so that the file keeps its name.
+
+    /// <summary>The runs that had begun to take back their work, or had failed without leaving an effect.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Guid>? Refused { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<SavedStep>? CleanedUp { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<SavedDecision>? Decisions { get; init; }
+
+    /// <summary>The cancelled and refused runs that had ended, with no compensation in progress.</summary>
     public required IReadOnlyList<Guid> Ended { get; init; }
     public required IReadOnlyList<SavedStep> Compensated { get; init; }
     public required ErasureList Erasures { get; init; }
@@ -71,7 +93,17 @@ internal sealed record RestoreFile
         {
             if (JsonSerializer.Deserialize<RestoreFile>(text.TrimStart('\uFEFF'), Json) is { Format: CurrentFormat } file)
             {
-                IEnumerable<object?>[] lists = [file.Stops, file.Compensated, file.Erasures.Records, file.Runs, file.Effects, file.Budgets];
+                IEnumerable<object?>[] lists =
+                [
+                    file.Stops,
+                    file.Compensated,
+                    file.Erasures.Records,
+                    file.Runs,
+                    file.Effects,
+                    file.Budgets,
+                    file.CleanedUp ?? [],
+                    file.Decisions ?? [],
+                ];
                 if (lists.All(list => list.All(item => item is not null)))
                     return file;
             }

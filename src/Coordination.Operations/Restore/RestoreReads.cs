@@ -5,6 +5,8 @@ namespace Coordination.Operations;
 /// <summary>Reads a <see cref="RestoreFile"/> from the old database, and compares it with the restored one.</summary>
 internal sealed class RestoreReads(IUnitOfWorkFactory units)
 {
+    private readonly LostRefusals refusals = new(units);
+
     public async Task<RestoreFile> SaveAsync(DateTimeOffset? since, CancellationToken ct)
     {
         var start = since ?? DateTimeOffset.UnixEpoch;
@@ -19,6 +21,7 @@ internal sealed class RestoreReads(IUnitOfWorkFactory units)
             """,
             ct
         );
+        var refused = await refusals.RunsAsync(start, ct);
         var now = (await units.QueryAsync($"SELECT {Sql.Now} AS at", row => row.Time("at"), ct))[0];
         return new()
         {
@@ -40,14 +43,17 @@ internal sealed class RestoreReads(IUnitOfWorkFactory units)
             Stops = await StopsAsync(ct),
             PausedSchedules = await IdsAsync($"SELECT id FROM coordination.schedule WHERE paused OR deleted_at IS NOT NULL", ct),
             Cancelled = cancelled,
+            Refused = [.. refused.Except(cancelled)],
+            CleanedUp = await refusals.CleanedUpAsync(ct),
+            Decisions = await refusals.DecisionsAsync(start, ct),
             Ended = await IdsAsync(
                 $"""
                 SELECT run_id AS id FROM coordination.run
-                WHERE run_id {cancelled:in} AND ended_at IS NOT NULL AND ending NOT LIKE '%"undoUntil":%'
+                WHERE run_id {cancelled.Union(refused):in} AND ended_at IS NOT NULL AND ending NOT LIKE '%"undoUntil":%'
                 """,
                 ct
             ),
-            Compensated = await CompensatedAsync(ct),
+            Compensated = await refusals.CompensatedAsync(ct),
             Erasures = await ErasureList.ReadAsync(units, ct),
             Runs = await units.QueryAsync(
                 $"""
@@ -67,7 +73,10 @@ internal sealed class RestoreReads(IUnitOfWorkFactory units)
     public async Task<LostPeriod> CompareAsync(RestoreFile file, IReadOnlySet<Guid> cancelled, CancellationToken ct)
     {
         var acted = file.Effects.Select(effect => effect.RunId).ToHashSet();
-        var ids = acted.Union(file.Runs.SelectMany(run => new[] { run.Id, run.StartedBy ?? run.Id })).ToList();
+        var ids = acted
+            .Union(file.Runs.SelectMany(run => new[] { run.Id, run.StartedBy ?? run.Id }))
+            .Union((file.Decisions ?? []).Select(decision => decision.Id))
+            .ToList();
         var runs = await units.QueryAsync(
             $"""
             SELECT run_id, status FROM coordination.run WHERE run_id {ids:in}
@@ -80,7 +89,12 @@ internal sealed class RestoreReads(IUnitOfWorkFactory units)
         var (isRunning, names) = (runs.DistinctBy(run => run.Id).ToDictionary(), file.Budgets.Select(budget => budget.Id));
         var budgets = (await BudgetsAsync($"id {names:in}", ct)).ToDictionary(budget => budget.Id, StringComparer.Ordinal);
         var known = (await EffectsAsync($"run_id {acted:in}", ct)).Select(effect => (effect.RunId, effect.Key)).ToHashSet();
-        var rules = new RepeatRules(file, isRunning, cancelled, (await CompensatedAsync(ct)).ToHashSet());
+        var rules = new RepeatRules(
+            file,
+            isRunning,
+            cancelled,
+            (await refusals.CompensatedAsync(ct)).Union(await refusals.CleanedUpAsync(ct)).ToHashSet()
+        );
         return new(
             file.GapAfter(await LastActivityAsync((await RestoreLog.ReadAsync(units, ct)).BegunAt, ct)),
             [.. file.Effects.Where(effect => !known.Contains((effect.RunId, effect.Key))).Select(rules.Judge)],
@@ -93,7 +107,10 @@ internal sealed class RestoreReads(IUnitOfWorkFactory units)
                     ),
             ],
             Money.Usd(Math.Max(0, file.SpentMicroUsd - await SpentAsync(ct)))
-        );
+        )
+        {
+            Decisions = await refusals.LostAsync(file, rules, ct),
+        };
     }
 
     /// <summary>Returns the runs of the open turns that repeat a lost message's id with another input, and so have other idempotency keys.</summary>
@@ -142,13 +159,6 @@ internal sealed class RestoreReads(IUnitOfWorkFactory units)
                 var conversation = new ConversationKey(row.Text("tenant"), row.Text("agent_type"), row.Text("key"));
                 return (row.Id("run_id"), TurnIdentity.MessageOf(conversation, row.Text("team"), row.Text("message_id")));
             },
-            ct
-        );
-
-    private Task<IReadOnlyList<SavedStep>> CompensatedAsync(CancellationToken ct) =>
-        units.QueryAsync(
-            $"SELECT run_id, step_id FROM coordination.run_history WHERE type = {Sagas.Runs.HistoryEvents.StepCompensated}",
-            row => new SavedStep(row.Id("run_id"), row.Text("step_id")),
             ct
         );
 

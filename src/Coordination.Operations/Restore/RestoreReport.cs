@@ -17,7 +17,11 @@ internal sealed record LostPeriod(
     IReadOnlyList<LostRun> Runs,
     IReadOnlyList<LostBudget> Budgets,
     decimal SpendUsd
-);
+)
+{
+    /// <summary>What may have been a refusal, and would be decided again.</summary>
+    public IReadOnlyList<SavedDecision> Decisions { get; init; } = [];
+}
 
 /// <summary>An effect, and whether a worker calls its target again: <c>yes</c>, <c>no</c> or <c>if resubmitted</c>.</summary>
 internal sealed record LostEffect(SavedEffect Effect, string CalledAgain)

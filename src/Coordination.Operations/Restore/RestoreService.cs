@@ -34,6 +34,7 @@ internal sealed class RestoreService(
         {
             await runs.DeleteConversationsAsync(file, viewer, ct);
             await runs.MarkLostTurnsAsync(file, ct);
+            await runs.RefuseLostRunsAsync(file, ct);
         }
         await runs.SendAsync(file, await RestoreLog.ReadAsync(units, ct), viewer, ct);
         await EraseAsync(file, viewer, ct);
@@ -60,13 +61,27 @@ internal sealed class RestoreService(
 
     /// <summary>Ends the restore's own pauses. Returns false if no restore is in progress.</summary>
     /// <exception cref="Refusal">Resuming is not safe yet.</exception>
-    public async Task<bool> FinishAsync(RestoreFile? file, bool acceptsRepeats, TimeSpan timeout, Viewer viewer, CancellationToken ct)
+    public async Task<bool> FinishAsync(
+        RestoreFile? file,
+        bool acceptsRepeats,
+        bool decidesAgain,
+        TimeSpan timeout,
+        Viewer viewer,
+        CancellationToken ct
+    )
     {
         await CheckAsync(file, ct);
         if ((await RestoreLog.ReadAsync(units, ct)).StopId is not { } stop)
             return false;
-        var entry = Entry(viewer, RestoreLog.Finish, $"stop {stop}", acceptsRepeats ? "repeated effects accepted" : null);
-        if (await SettleAsync(file, acceptsRepeats, timeout, viewer, ct) is { } obstacle)
+        List<string> accepted =
+        [
+            .. new[] { acceptsRepeats ? "repeated effects" : null, decidesAgain ? "repeated decisions" : null }.OfType<string>(),
+        ];
+        var entry = Entry(viewer, RestoreLog.Finish, $"stop {stop}", accepted is [] ? null : $"{string.Join(" and ", accepted)} accepted");
+        if (
+            (await SettleAsync(file, acceptsRepeats, timeout, viewer, ct) ?? (decidesAgain ? null : await LostDecisionsAsync(file, ct))) is
+            { } obstacle
+        )
         {
             await audit.WriteAsync(entry with { Outcome = "refused", Detail = obstacle.Split('\n')[0] }, ct);
             throw Refused($"Nothing was resumed. {obstacle}");
@@ -123,6 +138,14 @@ internal sealed class RestoreService(
                 + "Cancel their runs, which compensates the steps that the backup has, or add --accept-repeats."
             : null;
     }
+
+    private async Task<string?> LostDecisionsAsync(RestoreFile? file, CancellationToken ct) =>
+        file is not null
+        && (await reads.CompareAsync(file, RestoredRuns.Unwanted(file, await RestoreLog.ReadAsync(units, ct)), ct)).Decisions
+            is [_, ..] lost
+            ? $"Answers, decisions, fallbacks and clean-ups that the backup lacks, so that refused work could go forward: {lost.Count}. "
+                + $"Cancel their runs and ballots, or add --decide-again.\n{string.Join('\n', lost.Take(20).Select(one => one.Describe()))}"
+            : null;
 
     private async Task PauseAsync(RestoreFile? file, Viewer viewer, CancellationToken ct)
     {

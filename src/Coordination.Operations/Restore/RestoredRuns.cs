@@ -10,12 +10,14 @@ internal sealed class RestoredRuns(IUnitOfWorkFactory units, EnvelopeFactory env
 {
     private static readonly TimeSpan KeepWithdrawn = TimeSpan.FromDays(30);
     private readonly RestoreReads reads = new(units);
+    private readonly LostRefusals refusals = new(units);
+    private readonly HashSet<(SavedStep, string, string)> sentReversals = [];
     private readonly RunCommands commands = new(units, envelopes);
     private readonly HashSet<Guid> sentCancellations = [];
     private readonly HashSet<AttemptKey> sentResults = [];
 
     public static HashSet<Guid> Unwanted(RestoreFile? file, RestoreLog log) =>
-        [.. log.Cancelled, .. file?.Cancelled ?? [], .. file?.Erasures.Runs ?? []];
+        [.. log.Cancelled, .. file?.Cancelled ?? [], .. file?.Refused ?? [], .. file?.Erasures.Runs ?? []];
 
     /// <summary>Sends each message once per command, so repeating the command replaces a message that was lost.</summary>
     public async Task SendAsync(RestoreFile? file, RestoreLog log, Viewer viewer, CancellationToken ct)
@@ -38,6 +40,39 @@ internal sealed class RestoredRuns(IUnitOfWorkFactory units, EnvelopeFactory env
         }
         foreach (var (attempt, wasExecuted) in (await ObsoleteAsync(file, ct)).Where(one => sentResults.Add(one.Attempt)))
             await SkipAsync(attempt, wasExecuted, viewer, ct);
+        foreach (
+            var (step, only, tenant) in (file is null ? [] : await refusals.UnrecordedAsync(file, ct)).Where(one => sentReversals.Add(one))
+        )
+        {
+            var reversal = new RecordReversal
+            {
+                RunId = step.RunId,
+                StepId = step.StepId,
+                RequestedBy = viewer.Name,
+                Note = RestoreLog.Reason,
+                Only = only,
+            };
+            await using var work = units.Create(alone: true);
+            commands.RecordReversal(work, reversal, tenant);
+            await work.CommitAsync(ct);
+        }
+    }
+
+    /// <summary>Keeps the cancelled and refused runs that the backup lacks from starting again. One that is still in the outbox is cancelled instead.</summary>
+    public async Task RefuseLostRunsAsync(RestoreFile file, CancellationToken ct)
+    {
+        foreach (var page in file.Cancelled.Union(file.Refused ?? []).Chunk(1_000))
+        {
+            Sql known = $"""
+                SELECT run_id AS id FROM coordination.coord_v1_runs WHERE run_id {page:in}
+                UNION SELECT group_id FROM coordination.outbox WHERE message_type LIKE 'run.submit.%' AND group_id {page:in}
+                """;
+            var lost = page.Except(await reads.IdsAsync(known, ct)).Except((await RestoreLog.ReadAsync(units, ct)).Cancelled);
+            await using var work = units.Create(alone: true);
+            foreach (var runId in lost)
+                work.Execute($"INSERT INTO coordination.refused_run (id, at) VALUES ({runId}, {Sql.Now}) ON CONFLICT DO NOTHING");
+            await work.CommitAsync(ct);
+        }
     }
 
     /// <summary>Deletes the conversations that were deleted in the lost period. <see cref="SendAsync"/> then cancels their open turns.</summary>
@@ -91,10 +126,12 @@ internal sealed class RestoredRuns(IUnitOfWorkFactory units, EnvelopeFactory env
         var running = (await RunningAsync(Unwanted(file, log), ct)).Select(run => run.Id);
         var ending = await reads.IdsAsync($"SELECT run_id AS id FROM coordination.run WHERE run_id {ended:in} AND ended_at IS NULL", ct);
         var obsolete = await ObsoleteAsync(file, ct);
+        var unrecorded = file is null ? [] : await refusals.UnrecordedAsync(file, ct);
         return
         [
             .. asked.Except(arrived).Union(running).Union(ending).Select(id => $"The cancellation of run {id} has not taken effect."),
             .. obsolete.Select(one => $"The compensation of step {one.Attempt.StepId} of run {one.Attempt.RunId} is not skipped yet."),
+            .. unrecorded.Select(one => $"The reversal of step {one.Step.StepId} of run {one.Step.RunId} is not recorded yet."),
         ];
     }
 
@@ -137,7 +174,7 @@ internal sealed class RestoredRuns(IUnitOfWorkFactory units, EnvelopeFactory env
     {
         if (file is null)
             return [];
-        var (executed, ended) = (file.Compensated.ToHashSet(), Ended(file));
+        var (executed, ended) = (file.Compensated.Union(file.CleanedUp ?? []).ToHashSet(), Ended(file));
         ended.UnionWith(await reads.IdsAsync($"SELECT run_id AS id FROM coordination.run_child WHERE root_run_id {ended:in}", ct));
         var ids = ended.Union(executed.Select(step => step.RunId));
         var active = await reads.IdsAsync(

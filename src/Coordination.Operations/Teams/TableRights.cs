@@ -11,7 +11,7 @@ namespace Coordination.Operations;
 internal static class TableRights
 {
     /// <summary>Raise this with every change of <see cref="All"/>: <c>migrate</c> renews the teams that have a lower revision.</summary>
-    public const int Revision = 4;
+    public const int Revision = 5;
 
     private const string Own = "written_by = CAST(SESSION_USER AS text)";
 
@@ -41,6 +41,7 @@ internal static class TableRights
         new("own_ballot_rejection", "SELECT"),
         new("coord_v1_steps", "SELECT") { ForPeople = true },
         new("own_question", "SELECT") { ForPeople = true },
+        new("own_answer", "SELECT") { ForPeople = true },
         new("own_child_run", "SELECT") { ForPeople = true },
         new("own_ballot_record", "SELECT") { ForPeople = true },
         new("coord_v1_agents", "SELECT (agent_type)"),
@@ -138,6 +139,7 @@ internal static class TableRights
         "__migrations_consensus",
         "__migrations_monitor",
         "__migrations_runs",
+        "admission_erased_spend",
         "admission_limit",
         "admission_refusal",
         "admission_slot",
@@ -186,6 +188,8 @@ internal static class TableRights
         "monitor_webhook",
         "monitor_webhook_feed",
         "pending_upgrade",
+        "refused_run",
+        "retired_run",
         "run_chain",
         "run_child",
         "run_cost",
@@ -262,6 +266,7 @@ internal static class TableRights
         "conversation_load",
         "conversation_propose",
         "conversation_read",
+        "conversation_release",
         "conversation_send",
         "conversation_submit",
         "conversation_submit_with",
@@ -285,6 +290,7 @@ internal static class TableRights
         "record_read",
         "record_spend",
         "reserve_run",
+        "run_acts",
         "standing_acts",
         "store_body",
     ];

@@ -1,4 +1,5 @@
 using Coordination.Persistence;
+using Coordination.Sagas.Consensus;
 using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
@@ -7,7 +8,9 @@ namespace Coordination.Sagas.Runs;
 /// Reports and wakes the steps that budgets hold. A refusal records the step in <c>budget_wait</c> with the budget's revision, under the budget's lock. Any later
 /// raise, new period or removal therefore leaves a row with an outdated revision, which this class finds however the commits interleave.
 /// </summary>
-internal sealed class BudgetHolds(IUnitOfWorkFactory units)
+/// <param name="units">The store.</param>
+/// <param name="ballotTimer">Returns the token of the timer at which a run asks again for a step's ballot.</param>
+internal sealed class BudgetHolds(IUnitOfWorkFactory units, Func<Guid, string, Guid> ballotTimer)
 {
     private const int First = 20;
     private const int Most = 5_000;
@@ -79,13 +82,18 @@ internal sealed class BudgetHolds(IUnitOfWorkFactory units)
                   SELECT run_id, step_id FROM coordination.budget_wait w
                   WHERE budget_id = {id} AND CASE WHEN {condition} THEN {LocksClaims} ELSE FALSE END
                   ORDER BY since LIMIT {most:literal} {Sql.ForUpdateSkipLocked})
-                RETURNING run_id, step_id
+                RETURNING run_id, step_id, agent_type
                 """,
-                row => new WakeKey.Step(row.Id("run_id"), row.Text("step_id")),
+                row => (RunId: row.Id("run_id"), StepId: row.Text("step_id"), IsBallot: row.Text("agent_type") == BallotBudgets.Waiter),
                 cancellationToken
             );
-            foreach (var step in steps)
-                work.Execute(step.Wake(work.Dialect));
+            foreach (var (runId, stepId, isBallot) in steps)
+            {
+                if (isBallot)
+                    work.MoveTimer(ballotTimer(runId, stepId), TimeSpan.Zero);
+                else
+                    work.Execute(new WakeKey.Step(runId, stepId).Wake(work.Dialect));
+            }
             return steps.Count;
         }
     }
@@ -102,13 +110,12 @@ internal sealed class BudgetHolds(IUnitOfWorkFactory units)
         );
         if (refused is not [var (agentType, model)])
             return;
+        var waiter = agentType == BallotBudgets.Waiter ? null : agentType;
         var chain = BudgetRules.RunOf(budget.Id) is { } run
             ? (await SpendLedger.ChainsAsync(work, [run], cancellationToken)).GetValueOrDefault(run)
             : null;
         work.Execute(
-            budget.Mode == BudgetMode.Hold
-                ? SpendAlerts.Held(budget, agentType, model, chain)
-                : SpendAlerts.Exceeded(budget, agentType, model)
+            budget.Mode == BudgetMode.Hold ? SpendAlerts.Held(budget, waiter, model, chain) : SpendAlerts.Exceeded(budget, waiter, model)
         );
     }
 }

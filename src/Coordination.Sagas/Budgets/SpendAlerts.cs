@@ -19,14 +19,15 @@ internal static class SpendAlerts
             $"Budget {budget.Id} {Why(budget, unpricedModel)}. {(budget.Mode == BudgetMode.Fail ? "Calls fail with BUDGET_EXCEEDED." : "Calls go on.")}"
         );
 
-    public static Sql Held(BudgetRow budget, string agentType, string? unpricedModel, Spend? chain) =>
+    /// <summary>The agent type is null if the budget holds a ballot.</summary>
+    public static Sql Held(BudgetRow budget, string? agentType, string? unpricedModel, Spend? chain) =>
         Of(
             "budget-held",
             budget,
             agentType,
             budget is { LimitUsd: 0, LimitTokens: 0 }
                 ? $"A suspected loop is held after {LoopRules.HoldAt} rounds, at agent {agentType}. It has cost {chain ?? Spend.None}. Raise budget {budget.Id} to let it go on, or cancel its runs."
-                : $"Budget {budget.Id} {Why(budget, unpricedModel)}. Steps of agent {agentType} are held until a person {(unpricedModel is null ? "raises it" : "sets the price")} or cancels their runs."
+                : $"Budget {budget.Id} {Why(budget, unpricedModel)}. {(agentType is null ? "New ballots" : $"Steps of agent {agentType}")} are held until a person {(unpricedModel is null ? "raises it" : "sets the price")} or cancels their runs."
         );
 
     public static Sql Loop(ChainOrigin origin) =>

@@ -30,29 +30,37 @@ internal static class SpendErasure
         await new BudgetTable(work.Dialect).LockLedgerAsync(work, cancellationToken);
         var calls = await work.QueryAsync(
             $"""
-            SELECT s.at, s.agent_type, s.model, s.usd, s.tokens, s.charged_usd, s.charged_tokens, s.accuracy,
+            SELECT s.settled, s.at, s.agent_type, s.model, s.usd, s.tokens, s.charged_usd, s.charged_tokens, s.accuracy,
               COALESCE(c.requester, r.requester, (SELECT b.requester FROM coordination.ballot b WHERE b.ballot_id = s.run_id),
                 {Erased.Text}) AS requester
             FROM coordination.spend s LEFT JOIN coordination.run_chain c ON c.run_id = s.run_id LEFT JOIN coordination.run r ON r.run_id = s.run_id
-            WHERE s.run_id {these} AND s.settled
+            WHERE s.run_id {these} AND s.state IN ('begun', 'ended')
             """,
             row =>
                 (
                     Axes: (
                         Day: BudgetRules.PeriodAt(BudgetPeriod.Day, row.Time("at")).Start,
-                        Agent: row.Text("agent_type"),
+                        Agent: row.TextOrNull("agent_type") ?? "unknown",
                         Requester: row.Text("requester"),
                         Model: row.TextOrNull("model") ?? "unknown"
                     ),
-                    Spend: SpendLedger.SpendOf(row)
+                    Spend: SpendLedger.SpendOf(row),
+                    IsSettled: row.Bool("settled")
                 ),
             cancellationToken
         );
-        foreach (var group in calls.Where(call => call.Axes.Requester != Erased.Text).GroupBy(call => call.Axes, call => call.Spend))
+        var isSettled = calls.Where(call => call.Axes.Requester != Erased.Text).ToLookup(call => call.IsSettled);
+        foreach (var group in isSettled[false].GroupBy(call => (call.Axes.Day, call.Axes.Requester), call => call.Spend.MicroUsd))
+            KeepForLimits(
+                work,
+                group.Key.Requester,
+                $"SELECT {group.Key.Day} AS day, {tenant ?? "unknown"} AS tenant, {group.Sum()} AS usd"
+            );
+        foreach (var group in isSettled[true].GroupBy(call => call.Axes, call => call.Spend))
         {
             var (day, agent, requester, model) = group.Key;
             Sql rows = $"day = {day} AND tenant = {tenant} AND agent_type = {agent} AND requester = {requester} AND model = {model}";
-            await MoveAsync(work, rows, group.Aggregate(Spend.None, (sum, call) => sum.Plus(call)), cancellationToken);
+            await MoveAsync(work, requester, rows, group.Aggregate(Spend.None, (sum, call) => sum.Plus(call)), cancellationToken);
         }
     }
 
@@ -67,11 +75,12 @@ internal static class SpendErasure
         await new BudgetTable(work.Dialect).LockLedgerAsync(work, cancellationToken);
         MoveWhole(
             work,
+            requester,
             $"requester = {requester} AND requester <> {Erased.Text} {Sql.If(tenants is not null, $"AND tenant {tenants ?? []:in}")}"
         );
     }
 
-    private static async Task MoveAsync(IUnitOfWork work, Sql rows, Spend spend, CancellationToken cancellationToken)
+    private static async Task MoveAsync(IUnitOfWork work, string caller, Sql rows, Spend spend, CancellationToken cancellationToken)
     {
         var calls = await work.QueryAsync(
             $"SELECT calls FROM coordination.spend_day WHERE {rows}",
@@ -81,9 +90,11 @@ internal static class SpendErasure
         // Several rows mean that the agent's team or owner changed on that day. A call does not record them, so the rows move whole.
         if (calls is not [var total] || total <= spend.Calls)
         {
-            MoveWhole(work, rows);
+            MoveWhole(work, caller, rows);
             return;
         }
+
+        KeepForLimits(work, caller, $"SELECT day, tenant, {spend.MicroUsd} AS usd FROM coordination.spend_day WHERE {rows}");
         foreach (var (requester, sign) in new (Sql, long)[] { ($"{Erased.Text}", 1), ($"requester", -1) })
         {
             work.Execute(
@@ -97,8 +108,20 @@ internal static class SpendErasure
         }
     }
 
-    private static void MoveWhole(IUnitOfWork work, Sql rows)
+    /// <summary>Lets today's spend still count for the caller's admission limit, under a digest that retention deletes after the day's end.</summary>
+    private static void KeepForLimits(IUnitOfWork work, string caller, Sql moved) =>
+        work.Execute(
+            $"""
+            INSERT INTO coordination.admission_erased_spend AS kept (day, tenant, caller, usd)
+            SELECT day, tenant, {AdmissionRules.DigestOf(caller)}, sum(usd) FROM ({moved}) AS moved
+            WHERE day > {-TimeSpan.FromDays(1):fromNow} AND usd > 0 GROUP BY day, tenant
+            ON CONFLICT (day, tenant, caller) DO UPDATE SET usd = kept.usd + excluded.usd
+            """
+        );
+
+    private static void MoveWhole(IUnitOfWork work, string caller, Sql rows)
     {
+        KeepForLimits(work, caller, $"SELECT day, tenant, usd FROM coordination.spend_day WHERE {rows}");
         work.Execute(
             $"{Insert} SELECT day, tenant, team, agent_type, owner, {Erased.Text}, model, {Each(sum => sum)} FROM coordination.spend_day WHERE {rows} {OrAdd}"
         );

@@ -33,4 +33,7 @@ public sealed record Ballot
             ? !elector.VetoDomains.IsEmpty
             : elector.VetoDomains.Any(domain => domain == Domain || Flags.Contains(domain));
     }
+
+    /// <summary>Whether an elector can block a majority, as a veto holder or as an expert for a raised flag.</summary>
+    internal bool MayBlock(Elector elector) => MayVeto(elector) || elector.IsExpertFor(Flags);
 }

@@ -18,10 +18,7 @@ internal static class BallotClock
         new()
         {
             Tenant = saga.Tenant,
-            AgentTypes =
-                ballot.Status == BallotStatus.Voting
-                    ? ballot.Awaited.Where(voter => !ballot.Votes.Any(vote => vote.Voter == voter && vote.Round == ballot.Round))
-                    : [],
+            AgentTypes = ballot.Status == BallotStatus.Voting ? ballot.Expected : [],
             RunId = saga.RunId ?? ballot.Opening.BallotId,
             TransactionId = saga.TransactionId,
             ClaimedAs = [ballot.Opening.BallotId],

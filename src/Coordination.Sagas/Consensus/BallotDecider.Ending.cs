@@ -10,9 +10,10 @@ internal sealed partial class BallotDecider
     private void Closed(TallyResult result)
     {
         var fallback = result.Outcome == BallotOutcome.NoQuorum ? Opening.Policy.OnNoQuorum : Opening.Policy.OnSplit;
-        var isUndecided = result.Outcome is BallotOutcome.Split or BallotOutcome.NoQuorum;
+        var hasNoWinner = result.Outcome is BallotOutcome.Split or BallotOutcome.NoQuorum;
+        var isUndecided = hasNoWinner && !result.IsEscalated;
         // More time changes nothing where everybody has spoken, or those who have not cannot make a difference.
-        if (isUndecided && !ballot.Extended && fallback is Fallback.ExtendThenPeople or Fallback.ExtendThenSafeOption && CanStillChange())
+        if (hasNoWinner && !ballot.Extended && fallback is Fallback.ExtendThenPeople or Fallback.ExtendThenSafeOption && CanStillChange())
         {
             Extend();
             return;
@@ -22,12 +23,7 @@ internal sealed partial class BallotDecider
             Finish(result.Option, "votes", []);
         else if (isUndecided && fallback == Fallback.Arbiter && Opening.Arbiter is not null)
             AskArbiter();
-        else if (
-            isUndecided
-            && fallback is Fallback.SafeOption or Fallback.ExtendThenSafeOption
-            && Opening.SafeOption is { } safe
-            && isUndecided
-        )
+        else if (isUndecided && fallback is Fallback.SafeOption or Fallback.ExtendThenSafeOption && Opening.SafeOption is { } safe)
             Finish(safe, "safe-option", []);
         else
             AskPeople();
@@ -38,9 +34,7 @@ internal sealed partial class BallotDecider
         ballot = ballot with { Extended = true };
         NewPhase(Opening.Deadline);
         Append(BallotRecordKind.Extended, line => line with { Note = "Once more the same time to vote." });
-        Ask(
-            Opening.Seats.Take(ballot.Asked).Where(seat => !ballot.Votes.Any(v => v.Round == ballot.Round && v.Voter == seat.Elector.Voter))
-        );
+        Ask(Opening.Seats.Take(ballot.Asked).Where(seat => !ballot.HasReplied(seat.Elector.Voter)));
     }
 
     private void AskArbiter()
@@ -60,6 +54,7 @@ internal sealed partial class BallotDecider
         var choice = ArbitersChoice(Opening, ballot.Votes);
         var reason =
             choice is not null ? $"The arbiter, {name}, says {choice}."
+            : vote is null && ballot.HasReplied(name) ? $"The arbiter, {name}, could not vote."
             : vote is null ? $"The arbiter, {name}, said nothing in time."
             : $"The arbiter, {name}, does not say.";
         ballot = ballot with { Explanation = ballot.Explanation.Add(reason), Leading = choice ?? ballot.Leading };

@@ -15,6 +15,9 @@ internal sealed partial class BallotDecider
     /// </summary>
     public bool ReplaysForgedVote { get; init; }
 
+    /// <summary>Set when an audit replays an abstention. Releases up to 0.5 counted a voter's failure as one.</summary>
+    public bool ReplaysAbstention { get; init; }
+
     /// <summary>Set when an erased vote is replayed. Its signature and question hash are gone, so the record says whether they were valid.</summary>
     public RecordedVote? ErasedVote { get; init; }
 
@@ -27,6 +30,12 @@ internal sealed partial class BallotDecider
             BallotRecordKind.Vote,
             line => line with { Vote = new RecordedVote(vote, sender.User, treatment, detail, flip, sender.FromHere) }
         );
+        if (treatment == VoteTreatment.Failed)
+        {
+            ballot = ballot with { Failures = [.. ballot.Failures ?? [], new(vote.Voter, vote.Round, VoteFailure.ReasonOf(vote)!)] };
+            Count(deadlinePassed: false);
+            return;
+        }
         if (!CountedVotes.IsValid(treatment))
         {
             Refuse(ReasonOf(treatment), detail!);
@@ -44,24 +53,9 @@ internal sealed partial class BallotDecider
         }
         if (hashes is [_, var verbatim] && vote.QuestionHash == verbatim)
             ballot = ballot with { HasVerbatimVoter = true };
-        ballot = ballot with { Votes = ballot.Votes.Add(Sealed(vote, ballot.RecordCount)) };
+        ballot = ballot with { Votes = ballot.Votes.Add(SealedVote.Of(vote, ballot.RecordCount)) };
         Count(deadlinePassed: false);
     }
-
-    /// <summary>A vote as it is kept and counted.</summary>
-    private static SealedVote Sealed(CastVote vote, int line) =>
-        new()
-        {
-            VoteId = vote.VoteId,
-            Round = vote.Round,
-            Voter = vote.Voter,
-            Choice = vote.Choice,
-            Confidence = vote.Confidence ?? 1,
-            Rationale = vote.Rationale,
-            Evidence = [.. vote.Evidence ?? []],
-            Veto = vote.Veto is { } veto ? new Veto(veto.Reason, veto.Evidence) : null,
-            Line = line,
-        };
 
     /// <summary>What a vote is worth to a ballot as it stands, and why when it does not count.</summary>
     private (VoteTreatment Treatment, string? Detail) Judge(CastVote vote, VerifiedSender sender, string[] questionHashes)
@@ -90,8 +84,10 @@ internal sealed partial class BallotDecider
             );
         if (QuestionFault(vote, questionHashes) is { } fault)
             return (VoteTreatment.Forged, fault);
-        if (ballot.Votes.Any(v => v.Voter == vote.Voter && v.Round == vote.Round))
+        if (ballot.HasReplied(vote.Voter))
             return (VoteTreatment.Duplicate, $"'{vote.Voter}' has voted in this round; the first vote counts.");
+        if (!ReplaysAbstention && VoteFailure.ReasonOf(vote) is { } reason)
+            return (VoteTreatment.Failed, $"The voter could not vote ({reason}), and counts as silent.");
         var electors = new HashSet<string>(StringComparer.Ordinal) { vote.Voter };
         var rule = opening.Ballot(opening.Seats.Length, deadlinePassed: false);
         var asVote = new Vote
@@ -151,19 +147,19 @@ internal sealed partial class BallotDecider
     /// <summary>Asks the rule, and closes the phase when it has an outcome.</summary>
     private void Count(bool deadlinePassed)
     {
+        // A voter that has failed stays silent, so waiting for the deadline would change nothing.
+        deadlinePassed |= !ballot.Expected.Any() && (ballot.Failures ?? []).Any(failure => failure.Round == ballot.Round);
         if (ballot.WithArbiter)
         {
             CountArbiter(deadlinePassed);
             return;
         }
-        var rule = Opening.Ballot(ballot.Asked, deadlinePassed);
-        var votes = Debate.Effective(ballot.Votes, ballot.Round, Opening.Evidence, deadlinePassed);
-        var result = Tally.Decide(rule, votes);
+        var result = Safeguards.Count(ballot, deadlinePassed);
         var isWholeElectorate = ballot.Asked == Opening.Seats.Length;
         // A first panel has to be heard in full: whether it is of one mind shows with its last vote.
         if (
             result.Outcome == BallotOutcome.Open
-            || (!isWholeElectorate && !deadlinePassed && votes.Count < ballot.Asked && IsUndisputed(result))
+            || (!isWholeElectorate && !deadlinePassed && result.Treatments.Length < ballot.Asked && IsUndisputed(result))
         )
             return;
         Append(BallotRecordKind.Closed, line => line with { Close = Close(result, deadlinePassed) });
@@ -177,13 +173,7 @@ internal sealed partial class BallotDecider
     }
 
     // Whether a vote that is not there yet could make another outcome of it.
-    private bool CanStillChange() =>
-        Tally
-            .Decide(
-                Opening.Ballot(ballot.Asked, deadlinePassed: false),
-                Debate.Effective(ballot.Votes, ballot.Round, Opening.Evidence, deadlinePassed: false)
-            )
-            .Outcome == BallotOutcome.Open;
+    private bool CanStillChange() => ballot.Expected.Any() && Safeguards.Count(ballot, deadlinePassed: false).Outcome == BallotOutcome.Open;
 
     private static bool IsUndisputed(TallyResult result) => result.Outcome is BallotOutcome.Decided or BallotOutcome.Split;
 
@@ -193,6 +183,7 @@ internal sealed partial class BallotDecider
             Round = ballot.Round,
             Asked = ballot.Asked,
             DeadlinePassed = deadlinePassed,
+            IsEscalated = result.IsEscalated ? true : null,
             Outcome = BallotJson.NameOf(result.Outcome),
             Leading = result.Leading,
             Tally = result.Tally,

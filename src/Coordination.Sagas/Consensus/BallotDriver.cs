@@ -51,6 +51,9 @@ public sealed class BallotDriver
 
     internal ILogger Logger => logger;
 
+    /// <inheritdoc cref="ReleaseDefaults.BudgetsCoverBallots"/>
+    internal bool ChecksBudgets { get; init; }
+
     /// <summary>A ballot that is not stored yet: checks it, then opens or refuses it.</summary>
     internal async Task OpenAsync(BehaviorContext<BallotSaga, OpenBallot> context)
     {
@@ -97,6 +100,16 @@ public sealed class BallotDriver
                 ]
             );
         }
+        if (opening is not null && await UsedUpBudgetAsync(work, opening, context.CancellationToken) is { } budget)
+        {
+            if (budget.Mode == Workers.BudgetMode.Hold)
+            {
+                saga.IsNothing = true;
+                logger.BallotHeld(message.BallotId, budget.Id);
+                return;
+            }
+            (opening, problems) = (null, [Exceeded(budget)]);
+        }
         if (opening is null)
         {
             saga.IsNothing = true;
@@ -118,6 +131,19 @@ public sealed class BallotDriver
         logger.BallotOpened(opening.BallotId, opening.Policy.Id, opening.Policy.Tier.ToString(), opening.Seats.Length);
         Carry(BallotRules.Open(opening), before: null, saga, work, cause, now, TimeSpan.Zero);
     }
+
+    private async Task<BudgetRow?> UsedUpBudgetAsync(IUnitOfWork work, BallotOpening opening, CancellationToken cancellationToken) =>
+        ChecksBudgets
+            ? await BallotBudgets.RefusalAsync(work, opening, (await teams.GetAsync(cancellationToken)).Values, cancellationToken)
+            : null;
+
+    private static Problem Exceeded(BudgetRow budget) =>
+        new()
+        {
+            Code = ReasonCode.BudgetExceeded,
+            Path = "runId",
+            Message = $"Budget {budget.Id} cannot pay for another ballot: {budget.Use()}.",
+        };
 
     /// <summary>A voter reads what it is asked about: it is asked by no tenant that its team is not for.</summary>
     private static Problem[] OfOtherTenants(BallotOpening opening, string tenant, IEnumerable<Team> teams) =>
@@ -191,10 +217,11 @@ public sealed class BallotDriver
         if (decision.Refusal is { } reason)
         {
             metrics.Refused(typeof(T).Name, reason);
-            // Somebody pretends, or the configuration names the wrong users and keys: no one would look into the record for that.
-            if (reason is ReasonCode.UnregisteredSender or ReasonCode.SenderMismatch)
+            // Nobody would look into the record for a forged or invalid vote, and the sender of an answer may not read its refusal.
+            var isInvalid = reason == ReasonCode.ContractInvalid && message is not BallotTimerDue;
+            if (isInvalid || message is AnswerBallot || reason is ReasonCode.UnregisteredSender or ReasonCode.SenderMismatch)
                 logger.MessageRefused(
-                    typeof(T).Name,
+                    message is CastVote vote ? $"The vote of '{vote.Voter}'" : typeof(T).Name,
                     sender.User ?? "no broker user",
                     context.Saga.CorrelationId,
                     reason,
@@ -220,7 +247,7 @@ public sealed class BallotDriver
         if (attempts is null)
             return;
         var open = new List<AttemptKey>();
-        foreach (var voter in before.Awaited.Where(voter => !next.Votes.Any(v => v.Voter == voter && v.Round == next.Round)))
+        foreach (var voter in before.Awaited.Where(voter => !next.HasReplied(voter)))
         {
             if (await attempts.AreClaimedAsync(work, voter, cancellationToken))
                 open.Add(new AttemptKey(next.Opening.BallotId, VoteStep.Of(next.Round, voter), 1, Compensating: false, voter, tenant));
@@ -228,7 +255,13 @@ public sealed class BallotDriver
         attempts.Refuse(work, open, next.Opening.Deadline);
     }
 
-    internal static MessageRefusedException UnknownBallot(IBallotMessage message) =>
+    /// <summary>Handles a message whose ballot is not stored. A run also cancels a ballot that a budget has kept from being opened.</summary>
+    internal static Task HandleMissingAsync(ConsumeContext<IBallotMessage> context) =>
+        context.Message is CancelBallot && Cause(context).RunId is not null && TeamOf(context) is null
+            ? Task.CompletedTask
+            : throw UnknownBallot(context.Message);
+
+    private static MessageRefusedException UnknownBallot(IBallotMessage message) =>
         new(ReasonCode.ContractInvalid, $"There is no ballot {message.BallotId}.");
 
     // A ballot of another tenant is none of the sender's business: to it, there is no such ballot.
@@ -272,6 +305,11 @@ public sealed class BallotDriver
             logger.BallotDecided(saga.CorrelationId, saga.Outcome, saga.Option ?? "none", saga.DecidedBy);
         if (decision.Next.Status == BallotStatus.People && before?.Status != BallotStatus.People)
             logger.PeopleAsked(saga.CorrelationId, saga.People ?? 1, saga.EndsAt, saga.Outcome);
+        if (before?.Status == BallotStatus.Voting && decision.Next is { Status: not BallotStatus.Voting } closed)
+        {
+            foreach (var warning in ObservedFamilies.Of(closed.Opening.Seats.Select(seat => seat.Elector), closed.Votes).Warnings)
+                logger.FamiliesShareModel(saga.CorrelationId, warning);
+        }
         work.OnCommitted(() => metrics.Moved(before, decision.Next));
         if (before is null)
             work.OnCommitted(() => Failpoint.Hit(Failpoints.BallotCommitted));

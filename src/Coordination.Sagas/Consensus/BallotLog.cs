@@ -34,6 +34,12 @@ internal static partial class BallotLog
     )]
     public static partial void PeopleAsked(this ILogger logger, Guid ballotId, int people, DateTimeOffset? endsAt, string? outcome);
 
+    [LoggerMessage(2008, LogLevel.Warning, "Ballot {BallotId}: {Warning}")]
+    public static partial void FamiliesShareModel(this ILogger logger, Guid ballotId, string warning);
+
+    [LoggerMessage(2009, LogLevel.Information, "Ballot {BallotId} is not opened until budget {Budget} is raised")]
+    public static partial void BallotHeld(this ILogger logger, Guid ballotId, string budget);
+
     [LoggerMessage(2005, LogLevel.Warning, "Ballot {BallotId}: tier {Asked} was requested; the policy's {Tier} is used")]
     public static partial void LowerTierAsked(this ILogger logger, Guid ballotId, string asked, string tier);
 }

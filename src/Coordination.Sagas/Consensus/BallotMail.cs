@@ -11,6 +11,7 @@ internal sealed class BallotMail(EnvelopeFactory envelopes)
 {
     private const int MaxProblems = 200;
     private const int MaxSentence = 2_000;
+    private const int MaxMissing = 20;
 
     /// <param name="work">The unit of work.</param>
     /// <param name="saga">The ballot's row.</param>
@@ -59,6 +60,7 @@ internal sealed class BallotMail(EnvelopeFactory envelopes)
 
     private void Tell(IUnitOfWork work, BallotSaga saga, BallotState ballot, Guid run, Envelope cause)
     {
+        var failures = Safeguards.StandingFailures(ballot);
         var told = new RunBallotDecided
         {
             RunId = run,
@@ -68,6 +70,15 @@ internal sealed class BallotMail(EnvelopeFactory envelopes)
             Option = ballot.Option,
             OpeningHash = ballot.Opening.ContentHash,
             Detail = $"{ballot.Outcome}, decided by {ballot.DecidedBy}",
+            Missing =
+                failures.Count == 0
+                    ? null
+                    :
+                    [
+                        .. failures
+                            .Take(MaxMissing)
+                            .Select(failure => $"the vote of {failure.Voter}, which could not vote ({failure.Reason})"),
+                    ],
         };
         work.Send(OfBallot(ContractOutgoing.To(Wire.RunsEndpoint, told, Of(saga, cause)), saga, ordered: true));
     }

@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Sagas.Consensus;
@@ -53,6 +54,10 @@ public sealed record BallotRecord
 
     /// <summary>The hash before the first line.</summary>
     public static string Start { get; } = new('0', 64);
+
+    /// <summary>Returns the option that a line of the kind <c>outcome</c> reports as right.</summary>
+    internal string? RightOf(IEnumerable<string> options) =>
+        Report?.Right ?? options.FirstOrDefault(name => Note?.StartsWith($"{name} was right", StringComparison.Ordinal) is true);
 
     /// <summary>As it is stored and hashed.</summary>
     public string ToText() => JsonSerializer.Serialize(this, BallotJson.Default.BallotRecord);
@@ -115,7 +120,13 @@ public sealed record RecordedClose
 
     /// <summary>Seats whose votes count.</summary>
     public required int Asked { get; init; }
+
+    /// <summary>Whether missing votes were final, because the time was over or all their voters had failed.</summary>
     public required bool DeadlinePassed { get; init; }
+
+    /// <inheritdoc cref="TallyResult.IsEscalated"/>
+    [JsonInclude]
+    internal bool? IsEscalated { get; init; }
 
     /// <summary>The arbiter alone decided, or did not.</summary>
     public bool Arbiter { get; init; }

@@ -8,7 +8,7 @@ namespace Coordination.Sagas.Consensus;
 /// What a ballot does next: its whole life as pure functions. The same state, message and time always give the same decision.
 /// <list type="number">
 /// <item>Voters are asked, all or the first panel. A vote that may count is kept sealed; every vote is recorded with what became of it.</item>
-/// <item>When <see cref="Tally"/> says that nothing outstanding can change the outcome, or the time is over, the phase closes.</item>
+/// <item>When <see cref="Safeguards.Count"/> says that nothing outstanding can change the outcome, or the time is over, the phase closes.</item>
 /// <item>A first panel that is not of one mind: more voters are asked. A split: another round where the policy has debate.</item>
 /// <item>A veto or dissent: people decide. A split or too few votes: what the policy says.</item>
 /// <item>One decision is recorded and published, whatever happens, at the latest when people's time is over.</item>
@@ -59,6 +59,7 @@ public static class BallotRules
         var decider = new BallotDecider(state, now)
         {
             ReplaysForgedVote = recorded?.Vote?.Treatment == VoteTreatment.Forged,
+            ReplaysAbstention = recorded?.Vote?.Treatment == VoteTreatment.Abstained && state.Opening.IsStrict is not true,
             ErasedVote = state.Opening.IsErased is true ? recorded?.Vote : null,
         };
         // The timer may be on its way still; the database's clock decides what came in time.

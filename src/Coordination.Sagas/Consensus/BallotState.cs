@@ -69,6 +69,10 @@ public sealed record BallotOpening
     [JsonInclude]
     internal bool? IsErased { get; init; }
 
+    /// <summary>Whether the ballot was opened under <see cref="ReleaseDefaults.StrictBallots"/>, so that the <see cref="Safeguards"/> apply.</summary>
+    [JsonInclude]
+    internal bool? IsStrict { get; init; }
+
     [JsonIgnore]
     public ImmutableArray<int> Panels => Electorate.Panels(Policy, [.. Seats.Select(seat => seat.Elector)], Flags, Domain);
 
@@ -144,6 +148,18 @@ public sealed record BallotState
     internal IEnumerable<string> Awaited =>
         (WithArbiter ? [Opening.Arbiter!] : Opening.Seats.Take(Asked)).Select(seat => seat.Elector.Voter);
 
+    /// <summary>Those of <see cref="Awaited"/> that can still vote in this round.</summary>
+    internal IEnumerable<string> Expected => Awaited.Where(voter => !HasReplied(voter));
+
+    /// <summary>The voters that could not vote, of all rounds; null if there are none.</summary>
+    [JsonInclude]
+    internal ImmutableArray<FailedVote>? Failures { get; init; }
+
+    /// <summary>Whether the voter has voted or failed in this round.</summary>
+    internal bool HasReplied(string voter) =>
+        Votes.Any(vote => vote.Voter == voter && vote.Round == Round)
+        || (Failures ?? []).Any(failure => failure.Voter == voter && failure.Round == Round);
+
     /// <summary>Votes that can count, of all rounds, in the order of their arrival.</summary>
     public ImmutableArray<SealedVote> Votes { get; init; } = [];
 
@@ -185,8 +201,28 @@ public sealed record SealedVote
     public ImmutableArray<string> Evidence { get; init; } = [];
     public Veto? Veto { get; init; }
 
+    /// <summary>The model that answered, if the voter's worker has reported it.</summary>
+    [JsonInclude]
+    internal string? Model { get; init; }
+
     /// <summary>Where in the record, which is the order they count in.</summary>
     public required int Line { get; init; }
+
+    /// <summary>Returns a vote as it is kept and counted.</summary>
+    internal static SealedVote Of(CastVote vote, int line) =>
+        new()
+        {
+            VoteId = vote.VoteId,
+            Round = vote.Round,
+            Voter = vote.Voter,
+            Choice = vote.Choice,
+            Confidence = vote.Confidence ?? 1,
+            Rationale = vote.Rationale,
+            Evidence = [.. vote.Evidence ?? []],
+            Veto = vote.Veto is { } veto ? new Veto(veto.Reason, veto.Evidence) : null,
+            Model = vote.Model,
+            Line = line,
+        };
 
     internal Vote ToVote() =>
         new()
@@ -197,6 +233,9 @@ public sealed record SealedVote
             Veto = Veto,
         };
 }
+
+/// <summary>A voter's report that it could not vote in a round, with the reason code.</summary>
+internal sealed record FailedVote(string Voter, int Round, string Reason);
 
 /// <summary>What a person answered; no option: nothing may be done.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

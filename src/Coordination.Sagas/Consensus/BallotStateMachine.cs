@@ -91,7 +91,7 @@ public sealed class BallotStateMachine : MassTransitStateMachine<BallotSaga>
             e =>
             {
                 e.CorrelateById(context => context.Message.BallotId);
-                e.OnMissingInstance(missing => missing.ExecuteAsync(context => throw BallotDriver.UnknownBallot(context.Message)));
+                e.OnMissingInstance(missing => missing.ExecuteAsync(BallotDriver.HandleMissingAsync));
             }
         );
 }

@@ -143,7 +143,7 @@ internal static class Electorate
             Domain = domain,
             Flags = flags,
         };
-        return asked.MayVeto(elector) || elector.IsExpertFor(flags);
+        return asked.MayBlock(elector);
     }
 
     private static Problem Refusal(string message) =>

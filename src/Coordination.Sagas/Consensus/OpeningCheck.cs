@@ -17,6 +17,9 @@ internal sealed class OpeningCheck
         voters = options.Voters.ToDictionary(v => v.Name, StringComparer.Ordinal);
     }
 
+    /// <inheritdoc cref="ReleaseDefaults.StrictBallots"/>
+    public bool IsStrict { get; init; }
+
     /// <summary>Whose record of right votes counts; null when there is no such policy.</summary>
     public string? DomainOf(OpenBallot message) =>
         policies.TryGetValue(message.Policy, out var policy) ? message.Domain ?? policy.Domain ?? policy.Name : null;
@@ -114,6 +117,7 @@ internal sealed class OpeningCheck
         return new BallotOpening
         {
             BallotId = message.BallotId,
+            IsStrict = IsStrict ? true : null,
             Policy = policy,
             TierAsked = asked,
             Question = message.Question,

@@ -45,6 +45,9 @@ public sealed record TallyResult
     /// <summary>Voters whose veto or dissent sent the ballot to people.</summary>
     public ImmutableArray<string> Objectors { get; init; } = [];
 
+    /// <summary>Whether one of the <see cref="Safeguards"/> sends the ballot to people, whatever its fallback is.</summary>
+    internal bool IsEscalated { get; init; }
+
     /// <summary>What became of each vote, in the order they were given.</summary>
     public required ImmutableArray<VoteTreatment> Treatments { get; init; }
 

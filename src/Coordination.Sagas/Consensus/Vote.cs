@@ -73,4 +73,7 @@ public enum VoteTreatment
 
     /// <summary>Of an elector who has not been asked: fewer were enough so far.</summary>
     NotAsked,
+
+    /// <summary>The voter has reported that it could not vote. It counts as silent for the rest of the round.</summary>
+    Failed,
 }

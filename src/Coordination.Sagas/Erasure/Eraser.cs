@@ -9,7 +9,7 @@ namespace Coordination.Sagas.Erasure;
 /// Erases the content of a run tree and keeps its statuses, effects and costs. One transaction erases the whole tree, so a crash or a refusal
 /// leaves it unchanged (decision 34).
 /// </summary>
-internal sealed class Eraser(IUnitOfWorkFactory units)
+internal sealed class Eraser(IUnitOfWorkFactory units, bool isForced = false)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
@@ -23,7 +23,7 @@ internal sealed class Eraser(IUnitOfWorkFactory units)
         {
             await using (var work = units.Create(alone: true))
             {
-                var tree = await new TreeReader(work, cancellationToken).ReadAsync(id, withDetached);
+                var tree = await new TreeReader(work, cancellationToken) { IsForced = isForced }.ReadAsync(id, withDetached);
                 if (!tree.IsSettling || waited >= ErasureRefusals.SettlingTime)
                     return tree;
             }
@@ -52,7 +52,7 @@ internal sealed class Eraser(IUnitOfWorkFactory units)
         CancellationToken cancellationToken
     )
     {
-        var tree = await new TreeReader(work, cancellationToken).LockAsync(id, withDetached);
+        var tree = await new TreeReader(work, cancellationToken) { IsForced = isForced }.LockAsync(id, withDetached);
         if (tree.Refusal is { } refusal)
             throw new GuardFailedException(refusal);
         if (tree.IsAlreadyErased)

@@ -10,7 +10,7 @@ internal static class ErasureRefusals
     public static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(5);
 
     /// <summary>Returns the tree with its first refusal, if it has one.</summary>
-    public static async Task<ErasureTree> CheckAsync(IUnitOfWork work, ErasureTree tree, CancellationToken cancellationToken)
+    public static async Task<ErasureTree> CheckAsync(IUnitOfWork work, ErasureTree tree, bool isForced, CancellationToken cancellationToken)
     {
         Sql these = $"{tree.Ids:in}";
         Sql upgrade = $"UNION ALL SELECT 0, 'upgrade', {tree.RootId}, '' FROM coordination.pending_upgrade";
@@ -20,6 +20,8 @@ internal static class ErasureRefusals
             SELECT 2 AS rank, 'run' AS cause, run_id AS id, '' AS name FROM coordination.run WHERE run_id {these} AND ended_at IS NULL
             UNION ALL SELECT 2, 'run', run_id, '' FROM coordination.conversation_turn WHERE run_id {these} AND status = 'open'
             UNION ALL SELECT 3, 'compensation', run_id, '' FROM coordination.run WHERE run_id {these} AND ending LIKE '%"undoUntil":%'
+            UNION ALL SELECT 7, 'owed', run_id, not_compensated FROM coordination.run
+            WHERE run_id {these} AND not_compensated IS NOT NULL AND NOT {isForced}
             UNION ALL SELECT 7, 'lock', run_id, '' FROM coordination.lock_request WHERE run_id {these}
             UNION ALL SELECT CASE WHEN created_at > {-SettlingTime:fromNow} THEN 9 ELSE 8 END, 'message', group_id, message_type
               FROM coordination.outbox WHERE group_id {these} AND (token IS NULL OR message_type = 'run.submit.v1')
@@ -50,6 +52,8 @@ internal static class ErasureRefusals
                 + "Upgrade all hosts and monitors, then run: coordination migrate --finish",
             "run" => $"Run {id} has not ended. Wait for its end, or cancel it: coordination runs cancel {id}",
             "compensation" => $"Run {id} is still compensating. Repeat the erasure when the compensation has ended.",
+            "owed" => $"Run {id} still owes the reversal of the steps {name}, which an erased run cannot make. "
+                + $"Repeat it with `coordination runs undo {id}`, record one that you have made with --by-hand, or erase with --force.",
             "ballot" => $"Ballot {id} is not decided. Wait for the decision, or cancel the ballot.",
             "effect" => $"Effect {name} of run {id} is in doubt, and its arguments are needed to resolve it. "
                 + "Resolve it first, in the monitor or with: coordination effects resolve",

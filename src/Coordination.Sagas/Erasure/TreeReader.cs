@@ -23,6 +23,9 @@ internal sealed class TreeReader(IUnitOfWork work, CancellationToken cancellatio
         JOIN coordination.conversation_turn t ON t.conversation_id = f.conversation_id AND f.number = 1 AND t.number > 1
         """;
 
+    /// <summary>Whether a reversal that is owed is no reason to refuse.</summary>
+    public bool IsForced { get; init; }
+
     public async Task<ErasureTree> ReadAsync(Guid id, bool withDetached)
     {
         await work.SetLocalAsync(UseIndexes, cancellationToken);
@@ -66,7 +69,7 @@ internal sealed class TreeReader(IUnitOfWork work, CancellationToken cancellatio
             Detached = await UnerasedAsync([.. links.Select(link => link.Lower).Except(ids).Order()]),
             EndedAt = traces.Max(trace => trace.EndedAt),
         };
-        return tree.IsAlreadyErased ? tree : await ErasureRefusals.CheckAsync(work, tree, cancellationToken);
+        return tree.IsAlreadyErased ? tree : await ErasureRefusals.CheckAsync(work, tree, IsForced, cancellationToken);
     }
 
     /// <summary>Reads the tree and, unless it is refused, locks it against hosts, workers and other erasures.</summary>

@@ -34,7 +34,7 @@ public static class ConsensusRegistration
         builder.Services.TryAddSingleton<PausedWork>();
         builder.Services.TryAddSingleton<StopReach>();
         builder.Services.AddSingleton(services => new BallotDriver(
-            new OpeningCheck(settings),
+            new OpeningCheck(settings) { IsStrict = ProgramDefaults.Of(services).StrictBallots },
             new BallotStore(services.GetRequiredService<IUnitOfWorkFactory>().Dialect),
             new BallotMail(services.GetRequiredService<EnvelopeFactory>()),
             // The agent types are known where runs are hosted.
@@ -44,7 +44,10 @@ public static class ConsensusRegistration
             services.GetRequiredService<DatabaseClock>(),
             services.GetRequiredService<BallotMetrics>(),
             services.GetRequiredService<ILogger<BallotDriver>>()
-        ));
+        )
+        {
+            ChecksBudgets = ProgramDefaults.Of(services).BudgetsCoverBallots,
+        });
 
         builder.Services.AddSingleton(ConsensusDbContext.Table);
         builder.AddToBus(bus =>

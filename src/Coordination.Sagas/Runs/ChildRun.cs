@@ -45,7 +45,11 @@ internal sealed record ChildRun(
     CompensationState Standing,
     PivotState Pivot,
     int HistoryCount
-);
+)
+{
+    /// <summary>Whether none of its steps is compensated.</summary>
+    public bool HasNoCompensatedStep { get; init; }
+}
 
 /// <summary>The parent's last known state of a child run that is compensated with it.</summary>
 internal sealed record ChildState
@@ -60,6 +64,9 @@ internal sealed record ChildState
     /// <summary>Whether the child had completed and was asked to compensate.</summary>
     public bool? IsAsked { get; init; }
 
+    /// <summary>Whether the child owes nothing although no compensation has run in it.</summary>
+    public bool? HadNothingToUndo { get; init; }
+
     /// <summary>Whether the compensation of earlier work must wait for this child.</summary>
     public bool HoldsOthers() => Standing is CompensationState.Unfinished or CompensationState.Undoing;
 
@@ -72,6 +79,7 @@ internal sealed record ChildState
             Standing = found.Standing,
             Pivot = found.Pivot,
             HistoryCount = found.HistoryCount,
+            HadNothingToUndo = found is { Standing: CompensationState.Undone, HasNoCompensatedStep: true } ? true : null,
         };
 
     /// <summary>Merges the child's row. A child that has not yet received the compensation request still reports its old state, which is ignored.</summary>
@@ -84,5 +92,7 @@ internal sealed record ChildState
             : Of(found) with
             {
                 IsAsked = IsAsked,
+                // An operator's undo has reset the child, which must still be asked although it has changed since.
+                Standing = (Standing, found.Standing) is (CompensationState.Done, CompensationState.Left) ? Standing : found.Standing,
             };
 }

@@ -1,7 +1,7 @@
 namespace Coordination.Sagas.Runs;
 
 /// <summary>The compensation result of a run that ends early.</summary>
-/// <param name="Steps">The steps whose own work and child runs are fully compensated, in the order of compensation.</param>
+/// <param name="Steps">The steps for which a compensation has run, their own or a child run's, and none is left, in the order of compensation.</param>
 /// <param name="Left">The steps that still need compensation or a clean-up, the last completed first.</param>
 internal sealed record CompensatedWork(IReadOnlyList<string> Steps, IReadOnlyList<string> Left)
 {
@@ -43,7 +43,9 @@ internal sealed record CompensatedWork(IReadOnlyList<string> Steps, IReadOnlyLis
     private static List<string> NotCleanedUp(RunState run) => [.. run.Steps.Where(IsNotCleanedUp).Select(step => step.Id)];
 
     private static bool HasCompensatedChild(RunState run, StepState step) =>
-        run.Called.Any(one => one.StepId == step.Id && one is { IsAsked: true, Standing: CompensationState.Undone });
+        run.Called.Any(one =>
+            one.StepId == step.Id && one is { IsAsked: true, Standing: CompensationState.Undone, HadNothingToUndo: not true }
+        );
 
     private static bool HasOwnLeft(StepState step) =>
         step.InDoubt

@@ -36,6 +36,9 @@ internal sealed record OpenTurn(Guid ConversationId, int Number, Guid RunId, str
     /// <summary>Whether a message has named a budget for the conversation.</summary>
     public bool HasBudget { get; init; }
 
+    /// <summary>The <see cref="LateReversals"/> that wait for the end of the current turn.</summary>
+    public string? LateNotes { get; init; }
+
     /// <summary>The attempt whose changes the row has.</summary>
     public int? ProposedBy { get; init; }
     public bool Replaces { get; init; }
@@ -136,21 +139,13 @@ internal static class ConversationTurns
     /// <summary>Locks the conversation of a run, and returns its turn; null if that has ended or does not exist.</summary>
     public static async ValueTask<OpenTurn?> LockAsync(IUnitOfWork work, Guid runId, CancellationToken cancellationToken)
     {
-        Sql conversation = $"SELECT conversation_id FROM coordination.conversation_turn WHERE run_id = {runId}";
-        if (
-            await work.QueryAsync(
-                $"SELECT 1 FROM coordination.conversation WHERE id = ({conversation}) {Sql.ForUpdate}",
-                _ => 1,
-                cancellationToken
-            )
-            is []
-        )
+        if (!await LockConversationAsync(work, runId, cancellationToken))
             return null;
         // Only a second statement sees what the previous holder of the lock has committed.
         var found = await work.QueryAsync(
             $"""
             SELECT c.id, c.tenant, c.team, c.agent_type, t.number, t.number = c.settled_turn + 1 AS is_current, t.admitted, t.attempt, t.replaces,
-              t.interrupted, c.budget IS NOT NULL AS has_budget,
+              t.interrupted, c.late_notes, c.budget IS NOT NULL AS has_budget,
               n.number AS next_number, CASE WHEN n.admitted AND NOT n.interrupted THEN n.run_id END AS next_run
             FROM coordination.conversation_turn t JOIN coordination.conversation c ON c.id = t.conversation_id
             LEFT JOIN coordination.conversation_turn n ON n.conversation_id = c.id AND n.number = (
@@ -163,6 +158,7 @@ internal static class ConversationTurns
                 IsAdmitted = row.Bool("admitted"),
                 IsInterrupted = row.Bool("interrupted"),
                 HasBudget = row.Bool("has_budget"),
+                LateNotes = row.TextOrNull("late_notes"),
                 ProposedBy = row.IntOrNull("attempt"),
                 Replaces = row.Bool("replaces"),
                 Next = row.IntOrNull("next_number"),
@@ -172,6 +168,31 @@ internal static class ConversationTurns
         );
         return found is [var turn] ? turn : null;
     }
+
+    /// <summary>Returns false if the run is no turn.</summary>
+    public static async ValueTask<bool> LockConversationAsync(IUnitOfWork work, Guid runId, CancellationToken cancellationToken)
+    {
+        Sql conversation = $"SELECT conversation_id FROM coordination.conversation_turn WHERE run_id = {runId}";
+        return await work.QueryAsync(
+            $"SELECT 1 FROM coordination.conversation WHERE id = ({conversation}) {Sql.ForUpdate}",
+            _ => 1,
+            cancellationToken
+        )
+            is [_];
+    }
+
+    /// <summary>Whether turns were open when the turn's message was sent, and all of them were interrupted.</summary>
+    public static async ValueTask<bool> InterruptsAsync(IUnitOfWork work, OpenTurn turn, CancellationToken cancellationToken) =>
+        await work.QueryAsync(
+            $"""
+            SELECT DISTINCT o.interrupted FROM coordination.conversation_turn t
+            JOIN coordination.conversation_turn o ON o.conversation_id = t.conversation_id AND o.number < t.number
+            WHERE t.run_id = {turn.RunId} AND (o.ended_at IS NULL OR o.ended_at > t.sent_at OR (o.interrupted AND o.ended_at = t.sent_at))
+            """,
+            row => row.Bool("interrupted"),
+            cancellationToken
+        )
+            is [true];
 
     /// <summary>Ends a turn, and returns the run that must be woken, if any.</summary>
     public static async ValueTask<Guid?> EndAsync(IUnitOfWork work, OpenTurn turn, TurnEnd end, CancellationToken cancellationToken)
@@ -197,6 +218,11 @@ internal static class ConversationTurns
             TellWaiters(work, turn, end.Status);
         if (!turn.IsCurrent)
             return null;
+        if (turn.LateNotes is { } notes)
+        {
+            var part = adopts ? await LateReversals.PartAsync(work, turn.ConversationId, turn.Number, cancellationToken) : acts;
+            LateReversals.Append(work, turn.ConversationId, turn.Number, part, notes);
+        }
         work.Execute(
             $"UPDATE coordination.conversation SET settled_turn = COALESCE({turn.Next - 1}, last_turn), active_at = {Sql.Now} WHERE id = {turn.ConversationId}"
         );

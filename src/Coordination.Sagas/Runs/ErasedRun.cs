@@ -8,7 +8,7 @@ namespace Coordination.Sagas.Runs;
 internal static class ErasedRun
 {
     private static readonly FrozenSet<string> KeptInHistory = (
-        "agents answers ballot because corrected default delayMs force heldMs incident lockWaitMs message option outcome plan policy reason remainingMs run "
+        "agents answers approved ballot because corrected default delayMs force heldMs incident lockWaitMs message option outcome plan policy reason remainingMs run "
         + "source status suspendedMs version waitedMs workedMs"
     )
         .Split(' ')
@@ -51,6 +51,7 @@ internal static class ErasedRun
             CalledPastPivot = step.CalledPastPivot,
             ReusedFrom = step.ReusedFrom,
             IsCorrected = step.IsCorrected,
+            IsReversed = step.IsReversed,
             CleanUp = step.CleanUp is { } cleanUp
                 ? new()
                 {

@@ -19,6 +19,15 @@ internal static class ErasedRuns
         var (work, _, team, token) = delivery;
         if (await TimeAsync(submission.RunId, saga: null, delivery) is { } at)
             return Conflict(submission.RunId, at);
+        if (delivery.IsForErasedId)
+            return new Problem
+            {
+                Code = ReasonCode.AdmissionDenied,
+                Path = "runId",
+                Message =
+                    $"Run {submission.RunId} was cancelled, refused or compensated before a backup was restored, so it does not start again. "
+                    + "Submit new work under a new id or key.",
+            };
         if (
             submission.Parent is not { } asked
             || parent is { Status: RunStatus.Running }

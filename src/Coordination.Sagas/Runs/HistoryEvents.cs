@@ -21,6 +21,9 @@ internal static class HistoryEvents
     public const string CalledUndoing = "called-undoing";
     public const string CalledUndone = "called-undone";
 
+    /// <summary>A child run has ended with nothing that it could compensate. Its effects, if it has any, stand.</summary>
+    public const string CalledNothingToUndo = "called-nothing-to-undo";
+
     /// <summary>A child run was not fully compensated. Its own history has the details.</summary>
     public const string CalledNotUndone = "called-not-undone";
 
@@ -70,6 +73,11 @@ internal static class HistoryEvents
     public const string StepStopped = "step-stopped";
     public const string StepCompensating = "step-compensating";
     public const string StepCompensated = "step-compensated";
+
+    /// <summary>The step's effects were reversed outside the run: by hand, or in the period that a restore has lost.</summary>
+    public const string StepReversed = "step-reversed";
+
+    public const string ReversalRefused = "reversal-refused";
 
     /// <summary>A compensation attempt failed, and another follows.</summary>
     public const string CompensationRetry = "compensation-retry";

@@ -37,16 +37,13 @@ internal static class Repetitions
         HashSet<(Guid RunId, string StepId)> journaled = [];
         foreach (var (runId, stepId, tool) in source.Effects)
         {
-            var run = runs.GetValueOrDefault(runId);
-            if (run?.Steps.Any(step => step.Id == stepId && step.Status == StepStatus.Compensated) is true)
-                continue;
-            var work = OfChild(run, tool) ?? new Work(runId, stepId, $"{tool} (step {stepId})");
+            var work = OfChild(runs.GetValueOrDefault(runId), tool) ?? new Work(runId, stepId, $"{tool} (step {stepId})");
             journaled.UnionWith([(runId, stepId), (work.RunId, work.StepId)]);
             yield return work;
         }
         foreach (var (run, step) in source.Related.SelectMany(run => run.Steps, (run, step) => (run, step)))
         {
-            if (step.Status == StepStatus.Compensated || !run.Planned.TryGetValue(step.Id, out var planned))
+            if (step is { Status: StepStatus.Compensated } or { IsReversed: true } || !run.Planned.TryGetValue(step.Id, out var planned))
                 continue;
             // A reused step stands in for the run that executed it, which retention may have deleted.
             var (executor, isDone) = (step.ReusedFrom ?? run.RunId, step.CompletedAs is not null);

@@ -8,6 +8,8 @@ internal abstract class RerunReads
 {
     private const int MaxRows = 5_000;
 
+    protected abstract SqlDialect Dialect { get; }
+
     protected abstract Task<IReadOnlyList<T>> QueryAsync<T>(Sql query, Func<Row, T> read, CancellationToken cancellationToken);
 
     /// <summary>Returns null if the run does not exist.</summary>
@@ -32,8 +34,17 @@ internal abstract class RerunReads
             .. run.Steps.Select(step => step.ReusedFrom).OfType<Guid>(),
         ];
         var related = await RelatedAsync([.. family], cancellationToken);
-        var effects = await EffectsAsync([.. family.Union(related.Select(one => one.RunId))], cancellationToken);
-        var isCutOff = related.Count == MaxRows || effects.Count == MaxRows;
+        List<RunAccount> accounts = [];
+        foreach (var member in family)
+            accounts.Add(await AccountAsync(member, cancellationToken));
+        var effects = accounts
+            .SelectMany(account => account.Standing)
+            .Where(act => !act.IsIdempotent)
+            .Select(act => (act.RunId, StepId: act.StepId!, Tool: act.Tool!))
+            .Distinct()
+            .OrderBy(effect => effect.Tool, StringComparer.Ordinal)
+            .ToList();
+        var isCutOff = related.Count == MaxRows || accounts.Exists(account => account.IsCutOff);
         return new RerunSource(row, run, reruns.Count, reruns.Any(link => link.IsFromStep), related, effects, isCutOff);
     }
 
@@ -84,15 +95,6 @@ internal abstract class RerunReads
             cancellationToken
         );
 
-    private Task<IReadOnlyList<(Guid RunId, string StepId, string Tool)>> EffectsAsync(Guid[] runs, CancellationToken cancellationToken) =>
-        QueryAsync(
-            $"""
-            SELECT DISTINCT run_id, step_id, tool FROM coordination.effect
-            WHERE run_id {runs:in} AND NOT compensating AND status NOT IN ('failed', 'retryable', 'notdone')
-              AND class NOT IN ('pure', 'idempotent')
-            ORDER BY tool LIMIT {MaxRows:literal}
-            """,
-            row => (row.Id("run_id"), row.Text("step_id"), row.Text("tool")),
-            cancellationToken
-        );
+    private Task<RunAccount> AccountAsync(Guid runId, CancellationToken cancellationToken) =>
+        RunAccount.ReadAsync(Dialect, runId, (query, read) => QueryAsync(query, read, cancellationToken));
 }

@@ -82,15 +82,13 @@ internal static class RerunRules
     {
         var step = source.Run[planned.Id];
         var ids = WithAgents(planned).ToHashSet(StringComparer.Ordinal);
-        // A run also lists a step as compensated if its child runs had nothing to compensate. That step's work stands.
+        var below = source.Related.Where(child => child.TopRunId == source.Run.RunId && ids.Contains(child.TopStepId ?? "")).ToList();
+        // Release 0.5 also listed a step as compensated if its child runs had nothing to compensate. That step's work stands.
         var hasCompensatedChild =
             undone.Steps.Any(ids.Contains)
-            && source.Related.Any(child =>
-                child.TopRunId == source.Run.RunId
-                && ids.Contains(child.TopStepId ?? "")
-                && (source.IsCutOff || child.Steps.Any(one => one.Status == StepStatus.Compensated))
-            );
+            && below.Exists(child => source.IsCutOff || child.Steps.Any(one => one.Status == StepStatus.Compensated));
         return step.CompletedAs is null ? "did not complete"
+            : below.SelectMany(child => child.Steps).Append(step).Any(one => one.IsReversed is true) ? "was reversed"
             : step.Status == StepStatus.Compensated || hasCompensatedChild ? "was compensated"
             : step.Status != StepStatus.Done || undone.Left.Any(ids.Contains) ? "still awaits compensation"
             : null;

@@ -9,7 +9,7 @@ namespace Coordination.Sagas.Runs;
 /// <param name="Reruns">The number of reruns that descend from its original run.</param>
 /// <param name="HasRerunFromStep">Whether one of those started from a step.</param>
 /// <param name="Related">The original run and its reruns, which include this run, and the child runs of all these.</param>
-/// <param name="Effects">Their effects that may have happened and are not harmless to repeat.</param>
+/// <param name="Effects">Their standing effects that are not harmless to repeat.</param>
 /// <param name="IsCutOff">Whether there are more related runs or effects than were read.</param>
 internal sealed record RerunSource(
     RunSaga Row,

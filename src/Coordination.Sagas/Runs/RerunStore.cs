@@ -66,6 +66,8 @@ internal static class RerunStore
 
     private sealed class InTransaction(IUnitOfWork work) : RerunReads
     {
+        protected override SqlDialect Dialect => work.Dialect;
+
         protected override async Task<IReadOnlyList<T>> QueryAsync<T>(Sql query, Func<Row, T> read, CancellationToken cancellationToken) =>
             await work.QueryAsync(query, read, cancellationToken);
     }

@@ -52,6 +52,9 @@ public abstract record RunAction
     /// <summary>Ask an ended child run to compensate. The child notifies this run of the result.</summary>
     internal sealed record CompensateChild(Guid RunId, string StepId) : RunAction;
 
+    /// <summary>Pass the record of a reversal on to an ended child run.</summary>
+    internal sealed record ReverseChild(RecordReversal Reversal) : RunAction;
+
     public sealed record SetTimer(RunTimer Timer, TimeSpan Delay) : RunAction;
 
     public sealed record MoveTimer(RunTimer Timer, TimeSpan Delay) : RunAction;
@@ -142,6 +145,9 @@ public sealed record RunContext(DateTimeOffset Now, double Jitter, RunLimits Lim
 
     /// <summary>Whether the run is a turn that must wait for earlier turns of its conversation.</summary>
     internal bool IsQueued { get; init; }
+
+    /// <summary>The admission limit that has no slot for a run which must not be rejected; null if the run has its slots.</summary>
+    internal string? FullLimit { get; init; }
 
     /// <summary>Whether the timer message is not the run's own timer, which is still pending.</summary>
     internal bool IsNotDue { get; init; }

@@ -2,7 +2,6 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Registry;
-using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
 
@@ -18,6 +17,9 @@ internal abstract record SubmissionVerdict
 
         /// <summary>Whether the run is a turn that must wait for earlier turns of its conversation.</summary>
         public bool IsQueued { get; init; }
+
+        /// <summary>The admission limit under which the run must wait for room; null if it has its slots.</summary>
+        public string? FullLimit { get; init; }
 
         /// <summary>The id of the budget of a turn's conversation, if it has one.</summary>
         public string? Budget { get; init; }
@@ -48,6 +50,8 @@ internal sealed class RunAdmission(
     private static readonly TimeSpan UntilAnnounced = TimeSpan.FromSeconds(3);
     private static readonly SubmissionVerdict.Defer ForAnnouncement = new(TimeSpan.FromMilliseconds(300));
     private static readonly SubmissionVerdict.Defer ForEndOfScope = new(TimeSpan.FromSeconds(1));
+
+    public AdmissionSlots Slots { get; } = new(store, teams);
 
     /// <exception cref="MessageRefusedException">A team names another team's step as the parent.</exception>
     public async ValueTask<SubmissionVerdict> CheckAsync(SubmitRun submission, RunDelivery delivery)
@@ -98,34 +102,9 @@ internal sealed class RunAdmission(
             ]),
             { } other => new SubmissionVerdict.Join(other.RunId),
         };
-        var refusal = await LabelProblemAsync(submission, verdict, delivery);
-        if (refusal is null && verdict is SubmissionVerdict.Start { Parent: null })
-            refusal = await TakeSlotsAsync(submission, delivery);
-        return refusal is null ? verdict : new SubmissionVerdict.Reject([refusal]);
-    }
-
-    /// <summary>Takes the slots that no trusted client has taken for a new run. Returns the problem if a limit refuses it.</summary>
-    private async ValueTask<Problem?> TakeSlotsAsync(SubmitRun submission, RunDelivery delivery)
-    {
-        var (work, cause, team, token) = delivery;
-        if (store.Admission is not { } gate)
-            return null;
-        // The run joins no other, so its business scope must not exempt it.
-        var request = new AdmissionRequest(submission with { BusinessScope = null }, cause.Tenant, team?.Login);
-        if (await gate.BoundsAsync(request, within: null, token) is not { Count: > 0 } bounds)
-            return null;
-        // A client locks a turn's conversation before its limits, and may keep it locked for long.
-        await ConversationTurns.LockAsync(work, submission.RunId, token);
-        if (await gate.TakeAsync(AdmissionGate.In<string>(work), request, bounds, mayLock: true, token) is not { } refusal)
-            return null;
-        if (gate.Count(refusal) is { } record)
-            work.Execute(record);
-        return new Problem
-        {
-            Code = refusal.Code,
-            Path = refusal.Cause == AdmissionRefusal.AgentRuns ? "plan.steps" : "requester",
-            Message = refusal.Message,
-        };
+        if (await LabelProblemAsync(submission, verdict, delivery) is { } tooMany)
+            return new SubmissionVerdict.Reject([tooMany]);
+        return verdict is SubmissionVerdict.Start { Parent: null } start ? await Slots.TakeAsync(submission, start, delivery) : verdict;
     }
 
     private async ValueTask<Problem?> LabelProblemAsync(SubmitRun submission, SubmissionVerdict verdict, RunDelivery delivery)

@@ -193,9 +193,13 @@ internal sealed record RunAt
         };
     }
 
-    // A clean-up changes the run's status only if it begins while the run is ending.
+    // A clean-up changes the run's status only if it begins while the run is ending, and no step is still running.
     private RunAt Compensating(StepAt step) =>
-        EndedAt is null && (step.OwnEnd is null || (IsEnding && !StepStatusNames.IsUndone(step.Status)))
+        EndedAt is null
+        && (
+            step.OwnEnd is null
+            || (IsEnding && !StepStatusNames.IsUndone(step.Status) && Steps.All(s => s.Status != StepStatusNames.Dispatched))
+        )
             ? this with
             {
                 Status = "compensating",

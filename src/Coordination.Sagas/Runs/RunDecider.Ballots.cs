@@ -131,11 +131,21 @@ internal sealed partial class RunDecider
     public void BallotDecided(RunBallotDecided decided)
     {
         var step = plan[decided.StepId];
+        var isApproved = !IsVote && step.Decision is { Allow: var allow } && decided.Option == allow;
         Record(
             HistoryEvents.BallotDecided,
             decided.StepId,
-            data: [("ballot", $"{decided.BallotId}"), ("outcome", decided.Outcome), ("option", decided.Option)]
+            data:
+            [
+                ("ballot", $"{decided.BallotId}"),
+                ("outcome", decided.Outcome),
+                ("option", decided.Option),
+                ("approved", isApproved ? "true" : null),
+                ("missing", decided.Missing is { } votes ? Text.Bounded(string.Join("; ", votes), 500) : null),
+            ]
         );
+        if (decided.Missing is { } missing)
+            Update(step.Id, s => s with { Missing = [.. missing] });
         // A ballot that was never opened has no hash. Its refusal fails the step below.
         if (IsVote && decided.OpeningHash is not null)
             Settle(step.Id, WholeJson.Of(new VoteOutput(decided.BallotId, decided.Outcome, decided.Option)), decision: null);
@@ -230,6 +240,8 @@ internal sealed partial class RunDecider
                     StoredBytes = JsonSize.Of(output),
                     CompletedAs = position,
                     Decision = decision,
+                    Reason = s.Missing is null ? s.Reason : ReasonCode.Degraded,
+                    Detail = s.Missing is { } votes ? $"missing: {string.Join("; ", votes)}" : s.Detail,
                     StartedAt = s.StartedAt ?? context.Now,
                     WaitEndsAt = null,
                     EndedAt = context.Now,

@@ -54,9 +54,23 @@ internal sealed partial class RunDecider
         foreach (var (before, after) in known.Zip(seen))
         {
             if (after.Standing != before.Standing && !after.HoldsOthers() && after.Standing != CompensationState.Done)
-                RecordChild(after.Standing == CompensationState.Undone ? HistoryEvents.CalledUndone : HistoryEvents.CalledNotUndone, after);
+                RecordChild(EventOf(after), after);
         }
     }
+
+    private void ChildChanged()
+    {
+        if (run.IsActive && (run.Ending is not null || HasDueCleanUp))
+            Advance();
+        // An operator has compensated a child run by itself, or has resolved its effect in doubt.
+        else if (!run.IsActive && !run.Called.IsEmpty)
+            PollChildren();
+    }
+
+    private static string EventOf(ChildState ended) =>
+        ended.Standing != CompensationState.Undone ? HistoryEvents.CalledNotUndone
+        : ended.HadNothingToUndo is true ? HistoryEvents.CalledNothingToUndo
+        : HistoryEvents.CalledUndone;
 
     private static bool HasStartedCompensation(StepState step) =>
         step.Status is StepStatus.Compensating or StepStatus.CompensationWait or StepStatus.Compensated or StepStatus.CompensationFailed;
@@ -115,7 +129,7 @@ internal sealed partial class RunDecider
         !run.IsTerminal ? CompensationState.Unfinished
         : run.KeepsResults ? CompensationState.Done
         : run.IsActive
-            ? run.Steps.Any(IsBeingCompensated)
+            ? run.Steps.Any(step => IsBeingCompensated(step) || step.IsCleanUpDue)
                 || run.Called.Any(one => one.HoldsOthers())
                 || (run.Ending!.OnlyCleansUp is not true && NextToCompensate() is not null)
                     ? CompensationState.Undoing

@@ -1,18 +1,25 @@
 namespace Coordination.Sagas.Runs;
 
 // A step that ends without a result is cleaned up if its journal says so:
-// 1. the step fails or is stopped as any other, and its clean-up becomes due;
-// 2. a run that goes on starts it at once, and an ending run when its steps have stopped, before any compensation;
-// 3. it is dispatched, retried and given up as a compensation is, but never changes the run's outcome or the step's reason;
-// 4. when it has completed, the step is failed or cancelled again.
+// 1. the step fails or is stopped as any other, its clean-up becomes due, and it keeps its locks;
+// 2. the clean-up waits until the step's child runs have ended, because they may still act;
+// 3. a run that goes on then starts it at once. So does an ending run if the step has locks, for which the run's other work may be waiting. Otherwise
+//    an ending run starts it when its steps have stopped, before any compensation;
+// 4. it is dispatched, retried and given up as a compensation is, but never changes the run's outcome or the step's reason;
+// 5. when it has completed, the step is failed or cancelled again.
 internal sealed partial class RunDecider
 {
-    private StepState? NextToCleanUp() => run.Steps.FirstOrDefault(static step => step.CleanUp?.Stage == CleanUpStage.Due);
+    private bool HasDueCleanUp => run.Steps.Any(static step => step.IsCleanUpDue);
+
+    private StepState? NextToCleanUp() => run.Steps.FirstOrDefault(IsReadyForCleanUp);
+
+    private bool IsReadyForCleanUp(StepState step) =>
+        step.IsCleanUpDue && !(step.CleanUp!.NotBefore > context.Now) && !EffectsOf(step, compensating: false).HasRunningChild;
 
     /// <summary>Makes the clean-up of a step due that has just ended without a result, if it has one.</summary>
     private void NoteCleanUp(StepState step)
     {
-        if (EffectsOf(step, compensating: false).CleanedUpBy is not { } contract)
+        if (EffectsOf(step, compensating: false) is not { CleanedUpBy: { } contract } effects)
             return;
         var cleanUp = new StepCleanUp
         {
@@ -24,14 +31,58 @@ internal sealed partial class RunDecider
             Detail = step.Detail,
             IncidentId = step.IncidentId,
             InDoubt = step.InDoubt,
+            IsTentative = effects.HasNotActed ? true : null,
+            // Like any next holder, the clean-up must not overtake a call that is still on its way.
+            NotBefore = step is { InDoubt: true, Locks.GrantedAt: not null } ? context.Now + context.Limits.LockDelay : null,
         };
         Update(step.Id, s => s with { CleanUp = cleanUp });
     }
 
+    /// <summary>Drops the clean-ups of the steps whose child runs have ended without acting.</summary>
+    private void ConfirmCleanUps()
+    {
+        foreach (var step in run.Steps.Where(step => step.CleanUp?.IsTentative is true && IsReadyForCleanUp(step)))
+        {
+            var isNeeded = !EffectsOf(step, compensating: false).HasNotActed;
+            Update(step.Id, s => s with { CleanUp = isNeeded ? s.CleanUp! with { IsTentative = null } : null });
+        }
+    }
+
+    /// <summary>Schedules the next check of each clean-up that waits. A child run that ends brings the check forward.</summary>
+    private void ScheduleCleanUps()
+    {
+        foreach (var step in run.Steps.Where(step => step.IsCleanUpDue))
+        {
+            var cleanUp = step.CleanUp!;
+            // Not every message advances the run, so an overdue check stays scheduled until its timer has fired.
+            var pollAt =
+                !run.IsActive ? null
+                : IsReadyForCleanUp(step) ? (fired?.Kind == RunTimerKind.Called ? null : cleanUp.PollAt)
+                : cleanUp.NotBefore > context.Now ? cleanUp.NotBefore
+                : cleanUp.PollAt > context.Now ? cleanUp.PollAt
+                : context.Now + context.Limits.LookAgain;
+            Update(step.Id, s => s with { CleanUp = cleanUp with { PollAt = pollAt } });
+        }
+    }
+
+    /// <summary>Starts the clean-up of a step that has kept its locks, and returns whether there was one.</summary>
+    private bool CleanUpHolder()
+    {
+        if (run.Steps.FirstOrDefault(step => step.Locks is not null && IsReadyForCleanUp(step)) is not { } holder)
+            return false;
+        if (!run.IsTerminal && run.Steps.All(step => step.Status != StepStatus.Dispatched))
+            run = run with { Status = RunStatus.Compensating };
+        StartCleanUp(holder);
+        // A clean-up that fails at once has advanced the run itself.
+        if (At(holder.Id).Status != StepStatus.CompensationFailed)
+            ContinueEnding();
+        return true;
+    }
+
     private void StartCleanUp(StepState step)
     {
-        var cleanUp = step.CleanUp! with { Stage = CleanUpStage.Started };
-        if (run.Ending is null)
+        var cleanUp = step.CleanUp! with { Stage = CleanUpStage.Started, NotBefore = null, PollAt = null };
+        if (run.Ending?.Called is null)
             cleanUp = cleanUp with { OwnChildren = [.. Found().Where(one => one.StepId == step.Id).Select(one => one.RunId)] };
         Update(step.Id, s => s with { CleanUp = cleanUp, Failures = 0 });
         Compensate(step.Id);
@@ -47,7 +98,10 @@ internal sealed partial class RunDecider
     private void CleanUpAgain()
     {
         foreach (var step in run.Steps.Where(s => s.LacksCleanUp && !s.AwaitsCleanUp))
+        {
             RestoreEnd(step, CleanUpStage.Due);
+            Update(step.Id, s => s with { UndoRequestedAfter = s.Attempt });
+        }
     }
 
     private void RestoreEnd(StepState step, CleanUpStage stage)

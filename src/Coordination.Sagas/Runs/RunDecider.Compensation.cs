@@ -30,7 +30,17 @@ internal sealed partial class RunDecider
         {
             Update(
                 step.Id,
-                s => s with { Status = StepStatus.Done, Failures = 0, InDoubt = false, Reason = null, Detail = null, IncidentId = null }
+                s =>
+                    s with
+                    {
+                        Status = StepStatus.Done,
+                        Failures = 0,
+                        InDoubt = false,
+                        Reason = null,
+                        Detail = null,
+                        IncidentId = null,
+                        UndoRequestedAfter = s.Attempt,
+                    }
             );
         }
         var ending = run.Ending ?? new RunEnding { Outcome = run.Status, StopBy = context.Now };
@@ -46,10 +56,13 @@ internal sealed partial class RunDecider
     /// <summary>A run that has not ended early is compensated only with its parent.</summary>
     private bool MayBeCompensated => !run.PivotPassed && (context.IsCompensatedWithParent || (run.Ending is not null && !run.KeepsResults));
 
+    /// <summary>Whether something waits for an operator. Other compensations may still be retried in the background.</summary>
+    private bool HasFailedReversal => HasFailedToCompensate || run.Steps.Any(s => s.Status == StepStatus.CompensationFailed);
+
     private string? WhyNotCompensated() =>
         !run.IsTerminal ? $"the run is {RunJson.NameOf(run.Status)}: cancel it to compensate its completed steps"
         // A parent's request must not be lost because the run still cleans up.
-        : run.IsActive && !(run.KeepsResults && MayBeCompensated) ? "the run is already being compensated"
+        : run.IsActive && !(run.KeepsResults && MayBeCompensated) && !HasFailedReversal ? "the run is already being compensated"
         : run.Steps.Any(s => s.LacksCleanUp) ? null
         : !MayBeCompensated ? $"the run is {RunJson.NameOf(run.Status)}: its completed steps can no longer be compensated"
         : context.IsCompensatedWithParent || HasFailedToCompensate || NextToCompensate() is not null ? null
@@ -60,6 +73,8 @@ internal sealed partial class RunDecider
         var compensates = run.Ending!.OnlyCleansUp is not true;
         if (NextToCleanUp() is { } ended)
             StartCleanUp(ended);
+        else if (HasDueCleanUp)
+            return;
         else if (compensates && !run.PivotPassed && NextToCompensate() is { } next)
             Undo(next);
         else if (

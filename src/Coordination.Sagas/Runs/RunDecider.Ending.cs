@@ -279,8 +279,9 @@ internal sealed partial class RunDecider
     /// <summary>Continues an early end: waits for running steps, or else cleans up, or else compensates the latest work, or else finishes.</summary>
     private void ContinueEnding()
     {
+        ConfirmCleanUps();
         ReleaseUnneeded();
-        if (run.Steps.Any(s => s.Status == StepStatus.Dispatched || IsBeingCompensated(s)))
+        if (CleanUpHolder() || run.Steps.Any(s => s.Status == StepStatus.Dispatched || IsBeingCompensated(s)))
             return;
         var wasInDoubt = run.IsPivotInDoubt;
         PollChildren();
@@ -301,6 +302,10 @@ internal sealed partial class RunDecider
         {
             run = run with { Status = RunStatus.Compensating };
             StartCleanUp(ended);
+        }
+        else if (HasDueCleanUp)
+        {
+            return;
         }
         else if (run.PivotPassed)
         {
@@ -356,6 +361,7 @@ internal sealed partial class RunDecider
 
     private int UndoBytes(string id, CompensationPlan undo) =>
         JsonSize.AsSent(undo.Input ?? Input(id).Input)
+        + JsonSize.AsSent(undo.Input is null ? plan[id].OmittedInput : null)
         + JsonSize.AsSent(At(id).Output)
         + (At(id).Records?.Sum(record => JsonSize.AsSent(record.Value.Value) + (4 * record.Key.Length)) ?? 0);
 

@@ -11,6 +11,7 @@ internal sealed partial class RunDecider
     /// <summary>Dispatches ready steps, skips those that can no longer run, and ends the run when nothing is left to wait for.</summary>
     public void Advance()
     {
+        ConfirmCleanUps();
         ReleaseUnneeded();
         if (run.Ending is not null)
         {
@@ -43,6 +44,7 @@ internal sealed partial class RunDecider
         else if (
             !run.Steps.Any(s =>
                 s.IsWaitingForLocks
+                || s.IsCleanUpDue
                 || IsBeingCompensated(s)
                 || s.Status is StepStatus.Dispatched or StepStatus.RetryWait or StepStatus.InputWait or StepStatus.BallotWait
             )
@@ -84,7 +86,9 @@ internal sealed partial class RunDecider
         }
         else
         {
-            var missing = message.Missing is { Count: > 0 } lacks ? $"missing: {string.Join("; ", lacks)}" : null;
+            // Before it completes, a step can lack only the votes of its decision.
+            ImmutableArray<string> lacks = [.. step.Missing ?? [], .. message.Missing ?? []];
+            var missing = lacks.IsEmpty ? null : $"missing: {string.Join("; ", lacks)}";
             var forgotten = message.Forgotten is { Count: > 0 } left
                 ? $"the replay did not request these earlier effects: {string.Join("; ", left)}"
                 : null;
@@ -100,7 +104,7 @@ internal sealed partial class RunDecider
                         StoredBytes = s.StoredBytes + bytes,
                         CompletedAs = position,
                         InDoubt = false,
-                        Missing = missing is null ? null : [.. message.Missing!],
+                        Missing = missing is null ? null : lacks,
                         Detail = missing ?? forgotten ?? s.Detail,
                         Reason = missing is null ? s.Reason : ReasonCode.Degraded,
                         Failures = 0,

@@ -55,7 +55,7 @@ internal sealed partial class RunDecider
         else if (IsWithdrawn(At(stepId)) && At(stepId).IsOnFirstLockedAttempt)
             AskAgain(At(stepId));
         else
-            RevokeFromStep(At(stepId), detail);
+            RevokeFromStep(At(stepId), detail, isByOperator: by is not null);
     }
 
     private void RevokeFromRun()
@@ -68,18 +68,20 @@ internal sealed partial class RunDecider
         ContinueEnding();
     }
 
-    private void RevokeFromStep(StepState step, string detail)
+    private void RevokeFromStep(StepState step, string detail, bool isByOperator)
     {
         StopHolder(step);
         Release(step.Id);
-        if (step.Locks!.Undo)
+        if (HasStartedCompensation(step))
         {
-            CompensationFailed(step.Id, FailureClass.Permanent, ReasonCode.LockTimeout, detail, incidentId: null);
+            // A clean-up has had only the rest of its step's hold limit, so it asks for a hold of its own.
+            var failureClass = step.Locks!.Undo || isByOperator ? FailureClass.Permanent : FailureClass.Transient;
+            CompensationFailed(step.Id, failureClass, ReasonCode.LockTimeout, detail, incidentId: null);
             return;
         }
-        if (run.Ending is null)
+        if (step.CleanUp is null && run.Ending is null)
             Fail(step.Id, ReasonCode.LockTimeout, detail, incidentId: null);
-        else
+        else if (step.CleanUp is null)
             Stopped(step.Id, ReasonCode.LockTimeout, detail, incidentId: null);
         Advance();
     }

@@ -150,15 +150,19 @@ internal sealed partial class RunDecider
             Release(stepId: null);
     }
 
+    // A step keeps its locks for its clean-up, so that no other run sees what it has reserved and will release.
     private static bool NeedsLocks(StepState step, LockHold hold) =>
-        hold.Undo
-            ? step.Status is StepStatus.Compensating or StepStatus.CompensationWait
+        hold.Undo || (step.CleanUp is not null && hold.GrantedAt is not null)
+            ? step.IsCleanUpDue || step.Status is StepStatus.Compensating or StepStatus.CompensationWait
             : step.Status is StepStatus.Pending or StepStatus.Dispatched or StepStatus.RetryWait or StepStatus.InputWait;
 
     // A run keeps its own locks through its compensation, so that no other run sees half of it.
     private bool RunNeedsLocks(LockHold hold) =>
         !run.IsTerminal
-        && (run.Ending is null || (hold.IsInherited ? run.Steps.Any(s => s.Status == StepStatus.Dispatched) : hold.GrantedAt is not null));
+        && (
+            run.Ending is null
+            || (hold.IsInherited ? run.Steps.Any(s => s.Status == StepStatus.Dispatched || s.IsCleanUpDue) : hold.GrantedAt is not null)
+        );
 
     /// <summary>Releases what a run that no longer reacts to results still holds. A compensation in flight must not continue without its locks.</summary>
     private void ReleaseIfInactive()

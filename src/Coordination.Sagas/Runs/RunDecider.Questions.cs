@@ -137,7 +137,12 @@ internal sealed partial class RunDecider
                     InDoubt = s.InDoubt && !IsDoubt(id),
                 }
         );
-        Record(HistoryEvents.QuestionAnswered, step.Id, step.Attempt, [("question", id), source]);
+        Record(
+            HistoryEvents.QuestionAnswered,
+            step.Id,
+            step.Attempt,
+            [("question", id), source, ("approved", answer.ValueKind == JsonValueKind.True ? "true" : null)]
+        );
         if (step.Status == StepStatus.InputWait)
             Dispatch(step.Id);
         Advance();

@@ -23,6 +23,7 @@ internal sealed partial class RunDecider(RunState state, RunContext context)
         if (refusal is null)
         {
             LimitQuestions();
+            ScheduleCleanUps();
             NotifyParent();
         }
         actions.AddRange(RunTimers.Changes(before, run, fired, context.Now, context.Pause?.MinDelay ?? TimeSpan.Zero));
@@ -110,8 +111,7 @@ internal sealed partial class RunDecider(RunState state, RunContext context)
         if (kind == RunTimerKind.Called)
         {
             fired = timer;
-            if (run is { IsActive: true, Ending: not null })
-                ContinueEnding();
+            ChildChanged();
             return;
         }
         if (kind == RunTimerKind.Lock)
@@ -172,12 +172,13 @@ internal sealed partial class RunDecider(RunState state, RunContext context)
             case RunTimerKind.Retry:
                 Compensate(due.StepId!);
                 break;
+            // The raise of a budget fires this timer early.
+            case RunTimerKind.Question when At(due.StepId!).Status == StepStatus.BallotWait && context.Now < run.DeadlineAt:
+                AskForBallotAgain(due.StepId!);
+                break;
             // The host's estimate of the database's clock may lag behind the timer.
             case RunTimerKind.Question when at >= run.DeadlineAt || context.Now >= run.DeadlineAt:
                 DeadlinePassed();
-                break;
-            case RunTimerKind.Question when At(due.StepId!).Status == StepStatus.BallotWait:
-                AskForBallotAgain(due.StepId!);
                 break;
             case RunTimerKind.Question when At(due.StepId!).ResumesAt is not null:
                 ResumeWithOpenQuestion(due.StepId!);

@@ -114,6 +114,7 @@ public sealed class RunDriver
             case SubmissionVerdict.Start start:
                 context.Saga.IsNothing = false;
                 RerunStore.Start(delivery.Work, rerun);
+                await OncePerGuards.ReleaseReversedAsync(delivery.Work, rerun.Request.SourceRunId, delivery.Token);
                 await BeginAsync(rerun.Submission, start, context.Saga, onBehalf, rerun);
                 break;
             case SubmissionVerdict.Join(var running):
@@ -295,7 +296,8 @@ public sealed class RunDriver
             mail.Forward(work, cause, team, readdressed);
         else if (message is CancelRun && times is >= 0 and < CancelTimes)
             mail.Again(work, cause, team, message, Backoff.After(times, TimeSpan.FromMilliseconds(100), TimeSpan.MaxValue));
-        else
+        // Retention may delete a completed parent before its child run, which still owes a clean-up.
+        else if (message is not RunTimerDue due || RunTimer.Parse(due.Kind) != RunTimerKind.Called)
             throw UnknownRun(message);
     }
 
@@ -358,6 +360,7 @@ public sealed class RunDriver
                 Submitter = team?.Login,
                 Warning = start.Warning,
                 IsQueued = start.IsQueued,
+                FullLimit = start.FullLimit,
             },
             before: null,
             isLockWake: false,
@@ -377,6 +380,18 @@ public sealed class RunDriver
         known = known with { Pause = RunClock.PauseOf(run, stops, known.Now) };
         return message switch
         {
+            RunTimerDue due when RunTimer.Parse(due.Kind) == RunTimerKind.Start && run.Steps.Any(IsWaitingForAdmission) =>
+                await attempts.OnTimerAsync(
+                    work,
+                    run,
+                    saga.Tenant,
+                    due,
+                    known with
+                    {
+                        FullLimit = await admission.Slots.TakeLateAsync(run, saga, delivery),
+                    },
+                    token
+                ),
             RunTimerDue due => await attempts.OnTimerAsync(work, run, saga.Tenant, due, known, token),
             StepCompleted { Events.Count: > 0 } => known with
             {
@@ -394,6 +409,8 @@ public sealed class RunDriver
             _ => known,
         };
     }
+
+    private static bool IsWaitingForAdmission(StepState step) => step is { AwaitsAdmission: true, StartsAt: not null };
 
     private async ValueTask<RunContext> ContextAsync(RunDelivery delivery, bool hasLocks) =>
         new(await clock.NowWithinAsync(delivery.Work, delivery.Token), jitter(), limits)

@@ -26,6 +26,7 @@ internal static class RunJoins
         {
             CancelRun cancel => id => cancel with { RunId = id },
             UndoRun undo => id => undo with { RunId = id },
+            RecordReversal reversal => id => reversal with { RunId = id },
             InputAnswered answer => id => answer with { RunId = id },
             _ => null,
         };

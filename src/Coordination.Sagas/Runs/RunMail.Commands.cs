@@ -62,6 +62,7 @@ internal sealed partial class RunMail
                 hasRecords: !isExternal && run[step.StepId].Records is not null
             ),
             Input = step.Input,
+            OmittedInput = run.Plan.Steps.First(s => s.Id == step.StepId).OmittedInput,
             TimeoutMs = Milliseconds(step.Timeout),
             Answers = step.Answers,
             Decision = step.Decision,
@@ -82,6 +83,8 @@ internal sealed partial class RunMail
                 cleanUp?.CommandContract
                 ?? (plan.AgentType == step.AgentType ? TurnContract.Unmark(run[undo.StepId].Contract ?? step.Contract) : null),
             Input = plan.Input ?? OwnInput(run, step),
+            OmittedInput = plan.Input is null ? step.OmittedInput : null,
+            RequestedAfterAttempt = run[undo.StepId].UndoRequestedAfter,
             Output = cleanUp is null ? run[undo.StepId].Output!.Value : EmptyObject,
             TimeoutMs = Milliseconds(undo.Timeout),
         };

@@ -91,6 +91,18 @@ internal sealed partial class RunMail(EnvelopeFactory envelopes, RunLimits limit
                 case RunAction.CompensateChild undo:
                     CompensateChild(work, saga, run, undo, cause);
                     break;
+                case RunAction.ReverseChild { Reversal: var reversal }:
+                    Send(
+                        work,
+                        Wire.RunsEndpoint,
+                        reversal,
+                        Of(saga, cause) with
+                        {
+                            RunId = reversal.RunId,
+                            HopsLeft = Envelope.DefaultHops,
+                        }
+                    );
+                    break;
                 case RunAction.OpenBallot open:
                     Send(work, Wire.BallotsEndpoint, open.Ballot, Of(saga, cause));
                     break;

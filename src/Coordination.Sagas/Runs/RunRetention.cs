@@ -94,10 +94,15 @@ internal sealed partial class RunRetention(
             ("budget", $"changed_at < {before} AND period IS NULL AND id NOT LIKE {BudgetRules.ConversationPrefix + "%"}"),
             ("spend_alert", $"raised_at < {before}"),
             ("run_label", $"run_ended_at < {before}"),
+            ("refused_run", $"at < {before}"),
         ];
 
     private static (string Table, Sql Condition)[] OfAdmission() =>
-        [("admission_slot", AdmissionStore.IsAbandoned(KeepAdmission)), ("admission_refusal", $"at < {Before(KeepAdmission)}")];
+        [
+            ("admission_slot", AdmissionStore.IsAbandoned(KeepAdmission)),
+            ("admission_refusal", $"at < {Before(KeepAdmission)}"),
+            ("admission_erased_spend", $"day < {Before(TimeSpan.FromDays(1))}"),
+        ];
 
     private static Sql Before(TimeSpan keep) => $"(SELECT {-keep:fromNow})";
 
@@ -116,11 +121,11 @@ internal sealed partial class RunRetention(
         await using var work = units.Create();
         var before = Before(options.KeepEnded);
         // Filter on the acceptance time too: it precedes the end and has the only secondary index.
-        // Keep the children of an unfinished run, because a resumed step reads their results again.
+        // A resumed step reads the results of its child runs again, and a reversal that is owed needs its whole tree.
         var ended = await work.QueryAsync(
             $"""
             SELECT run_id FROM coordination.run r WHERE accepted_at < {before} AND ended_at < {before}
-              AND NOT EXISTS (SELECT 1 FROM coordination.run p WHERE p.run_id = r.parent_run_id AND p.ended_at IS NULL)
+              AND NOT {NeededRuns.Include("r.run_id")}
             ORDER BY accepted_at LIMIT {Batch} {Sql.ForUpdateSkipLocked}
             """,
             row => row.Id("run_id"),

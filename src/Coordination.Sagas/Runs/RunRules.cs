@@ -63,6 +63,8 @@ public static class RunRules
         decider.Publish(new RunAccepted { RunId = submission.RunId, DeadlineMs = (long)deadline.TotalMilliseconds });
         if (context.IsQueued)
             decider.WaitForEarlierTurns();
+        else if (context.FullLimit is { } limit)
+            decider.WaitForAdmission(limit, startAt);
         else if (startAt > context.Now)
             decider.WaitForStart(startAt);
         else
@@ -125,6 +127,9 @@ public static class RunRules
                 break;
             case UndoRun undo:
                 decider.UndoRequested(undo);
+                break;
+            case RecordReversal reversal:
+                decider.ReversalRecorded(reversal);
                 break;
             case InputAnswered answer when decider.IsSettled(answer):
                 decider.DoubtSettled(answer);

@@ -386,6 +386,20 @@ public sealed record StepState
     [JsonInclude]
     internal StepCleanUp? CleanUp { get; init; }
 
+    /// <summary>Its last attempt before an operator requested its compensation or its clean-up again.</summary>
+    [JsonInclude]
+    internal int? UndoRequestedAfter { get; init; }
+
+    /// <summary>Whether its effects were reversed outside the run.</summary>
+    [JsonInclude]
+    internal bool? IsReversed { get; init; }
+
+    /// <summary>Whether it waits for its run's slots under the admission limits.</summary>
+    [JsonInclude]
+    internal bool? AwaitsAdmission { get; init; }
+
+    internal bool IsCleanUpDue => CleanUp?.Stage == CleanUpStage.Due;
+
     /// <summary>Whether it has a clean-up that has not completed.</summary>
     internal bool LacksCleanUp => CleanUp is { Stage: not CleanUpStage.Completed };
 

@@ -46,7 +46,8 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
             Decide(TimerDue).TransitionToOneOf(Compensating, Completed, Partial, Failed, Expired),
             Decide(CancelRequested).TransitionToOneOf(Cancelling, Compensating, Cancelled, Failed),
             Decide(StepUndone).TransitionToOneOf(Completed, Partial),
-            Refuse(UndoRequested)
+            Refuse(UndoRequested),
+            Refuse(ReversalRecorded)
         );
 
         // The run waits for its running steps and child runs to stop. It fails if a compensation fails.
@@ -60,7 +61,8 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
             Decide(StepUndone).TransitionToOneOf(Compensating, Cancelled, Failed),
             Refuse(InputAnswered),
             Refuse(BallotDecided),
-            Refuse(UndoRequested)
+            Refuse(UndoRequested),
+            Refuse(ReversalRecorded)
         );
 
         // A failing run ends as Partial if its pivot completes before the run can stop it.
@@ -74,13 +76,15 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
             Decide(CancelRequested).TransitionToOneOf(Partial, Failed, Cancelled, Expired),
             Refuse(InputAnswered),
             Refuse(BallotDecided),
-            Refuse(UndoRequested)
+            Refuse(UndoRequested),
+            Refuse(ReversalRecorded)
         );
 
         // The status is final, but compensation can continue or be requested, and a person can resolve an effect in doubt.
         During(
             [Completed, Partial, Failed, Cancelled, Expired],
             Decide(UndoRequested),
+            Decide(ReversalRecorded),
             Decide(StepUndone),
             Decide(StepFailed),
             Decide(InputAnswered),
@@ -114,6 +118,7 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
     public Event<CancelRun> CancelRequested { get; private set; } = null!;
     public Event<SendRunMessage> MessageSent { get; private set; } = null!;
     public Event<UndoRun> UndoRequested { get; private set; } = null!;
+    internal Event<RecordReversal> ReversalRecorded { get; private set; } = null!;
     public Event<StepCompleted> StepDone { get; private set; } = null!;
     public Event<StepFailed> StepFailed { get; private set; } = null!;
     public Event<StepProgress> StepProgressed { get; private set; } = null!;
@@ -144,6 +149,7 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
             }
         );
         OfKnownRun(() => UndoRequested);
+        OfKnownRun(() => ReversalRecorded);
         OfKnownRun(() => StepDone);
         OfKnownRun(() => StepFailed);
         OfKnownRun(() => StepProgressed);

@@ -261,7 +261,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
                   SELECT r.run_id, b.called_run_id FROM below b JOIN {run} p ON p.run_id = b.run_id JOIN {child} c ON c.parent_run_id = b.run_id
                     JOIN {run} r ON r.run_id = c.run_id WHERE r.parent_call IS NOT NULL AND p.ending IS NULL)
                 SELECT b.called_run_id, r.run_id, r.parent_step_id, r.ended_at, r.ending, r.history_count,
-                  CASE WHEN {hasPivot} THEN r.plan END, CASE WHEN {hasPivot} THEN r.steps END
+                  CASE WHEN {hasPivot} THEN r.plan END, CASE WHEN {hasPivot} THEN r.steps END, r.compensated
                 FROM below b JOIN {sql.Table("whole_run")} r ON r.run_id = b.run_id
                 """,
                 id
@@ -276,7 +276,10 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
                         row.IsDBNull(4) ? null : row.GetString(4),
                         row.GetInt32(5),
                         row.IsDBNull(6) ? null : (row.GetString(6), row.GetString(7))
-                    )
+                    ) with
+                    {
+                        HasNoCompensatedStep = row.GetString(8) == "[]",
+                    }
                 ),
             cancellationToken
         );

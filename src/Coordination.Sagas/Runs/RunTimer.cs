@@ -29,7 +29,7 @@ public enum RunTimerKind
     /// <summary>The next poll of attempts without a result. One timer serves all steps of the run.</summary>
     Look,
 
-    /// <summary>The next poll of compensating child runs. Each child fires it early when it finishes.</summary>
+    /// <summary>The next poll of the child runs that a compensation or a clean-up waits for. Each child fires it early when it finishes.</summary>
     Called,
 
     /// <summary>The hold limit of a step's or the run's locks.</summary>
@@ -85,7 +85,7 @@ public static class RunTimers
             timers[new(RunTimerKind.Deadline)] = state.DeadlineAt;
         if (state.Ending is { } ending && state.Steps.Any(s => s.Status == StepStatus.Dispatched))
             timers[new(RunTimerKind.Stop)] = ending.StopBy;
-        if (state.Ending?.LookAt is { } lookAt)
+        if (state.Steps.Select(step => step.IsCleanUpDue ? step.CleanUp!.PollAt : null).Append(state.Ending?.LookAt).Min() is { } lookAt)
             timers[new(RunTimerKind.Called)] = lookAt;
         // An ended step keeps its poll time, so a fast run stores this timer once instead of once per step.
         if (state.Steps.Min(step => step.LookBy) is { } poll)

@@ -52,6 +52,8 @@ internal sealed class RunWriter(
             work.Execute(LabelTable.Inherit(open.Ballot.BallotId, saga.CorrelationId, isBallot: true));
         }
         List<HistoryEntry> entries = [.. decision.Actions.OfType<RunAction.Record>().Select(r => r.Entry)];
+        if (saga.ParentRunId is not null || (before is { IsTerminal: true } && TurnContract.IsIn(next.Plan)))
+            await LateReversals.NoteAsync(saga.TreeRootId ?? next.RunId, next.RunId, entries, delivery);
         store.Append(work, saga.CorrelationId, cause, entries);
         long? fencingToken = null;
         if (next.Locks is not null)

@@ -39,7 +39,7 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
         SagaTable<RunSaga>.Plain("run", "run_id", NeverChanged) with
         {
             ReadForChange = (nameof(RunSaga.Plan), StepRows.PlanUnlessSplit),
-            Tombstones = "erasure",
+            Tombstones = "retired_run",
         };
 
     protected override void DefineModel(ModelBuilder model)

@@ -22,7 +22,7 @@ internal sealed partial class SpendSettler : PeriodicService
         // Operators filter logs by this category, so it keeps the former name of the class.
         logger = loggers.CreateLogger("Coordination.Sagas.Runs.SpendKeeper");
         ledger = new SpendLedger(units, teams);
-        holds = new BudgetHolds(units);
+        holds = new BudgetHolds(units, (runId, stepId) => new RunTimer(RunTimerKind.Question, stepId).Token(runId));
     }
 
     protected override Task PassAsync(CancellationToken cancellationToken) => SettleAsync(cancellationToken);

@@ -32,7 +32,16 @@ internal sealed record StepCleanUp
     /// <summary>Whether the step itself is in doubt. No clean-up resolves that.</summary>
     public bool InDoubt { get; init; }
 
-    /// <summary>The step's own child runs, if the clean-up started while the run went on. Its other child runs are the clean-up's, and are never compensated.</summary>
+    /// <summary>Whether the step has not acted so far, and needs the clean-up only if one of its running child runs does.</summary>
+    public bool? IsTentative { get; init; }
+
+    /// <summary>The end of the lock delay, if the step has kept its locks and is in doubt.</summary>
+    public DateTimeOffset? NotBefore { get; init; }
+
+    /// <summary>When the run next checks whether the due clean-up can start; null unless it waits for that delay or for a child run.</summary>
+    public DateTimeOffset? PollAt { get; init; }
+
+    /// <summary>The step's own child runs, if the clean-up started before the run had fixed which ones it compensates. Its other child runs are the clean-up's, and are never compensated.</summary>
     public ImmutableArray<Guid>? OwnChildren { get; init; }
 
     /// <summary>Adds the failure of a clean-up to its step's own detail.</summary>

@@ -16,13 +16,14 @@ internal static class StepLifeCycle
             RetryWait => [Dispatched, Pending, Failed, Cancelled],
             InputWait => [Dispatched, Failed, Cancelled],
             BallotWait => [Dispatched, Pending, Done, Failed, Cancelled],
-            Done => [Compensating, CompensationWait, CompensationFailed],
+            // An operator can record a reversal in place of a compensation or a clean-up, at any stage.
+            Done => [Compensating, CompensationWait, CompensationFailed, Compensated],
             // A clean-up has the statuses of a compensation, and then returns the step to the status with which it had ended.
             Failed or Cancelled => [Compensating, CompensationWait, CompensationFailed],
             Compensating => [Compensated, CompensationWait, CompensationFailed, Failed, Cancelled],
-            CompensationWait => [Compensating, CompensationFailed],
+            CompensationWait => [Compensating, CompensationFailed, Compensated, Failed, Cancelled],
             // An operator can request a failed compensation or clean-up again.
-            CompensationFailed => [Done, Failed, Cancelled],
+            CompensationFailed => [Done, Failed, Cancelled, Compensated],
             _ => [],
         };
 }

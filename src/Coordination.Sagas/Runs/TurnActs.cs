@@ -13,7 +13,9 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
     /// <summary>Returns the part that the turn adds to the history; null if it has no acts and was not interrupted.</summary>
     public async Task<string?> PartAsync(TurnEnd end, bool isInterrupted)
     {
-        var effects = end.IsCompensated ? [] : await EffectsAsync();
+        var account = await RunAccount.ReadAsync(work, runId, cancellationToken);
+        // The history entry of a compensation in this same decision is not stored yet.
+        var effects = end.IsCompensated ? [] : EffectsOf(account);
         var records = await RecordsAsync([.. effects.Select(effect => effect.Key)]);
         var ofEffects = records.ToLookup(record => record.Key, StringComparer.Ordinal);
         var history = records
@@ -90,30 +92,30 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
 
     private static JsonElement? Parse(string? json) => json is null ? null : UntrustedJson.Parse(Encoding.UTF8.GetBytes(json));
 
-    /// <summary>Includes the effects of a clean-up. Of too many effects, it reads the latest of those that do harm if they are repeated.</summary>
-    private ValueTask<IReadOnlyList<(string Key, TurnAct Act)>> EffectsAsync() =>
-        work.QueryAsync(
-            $"""
-            SELECT * FROM (
-              SELECT effect_key, tool, status, scope, compensating, created_at,
-                row_number() OVER (ORDER BY class = 'idempotent', created_at DESC) AS place
-              FROM coordination.effect
-              WHERE run_id = {runId} AND class <> 'pure' AND status NOT IN ('failed', 'retryable', 'notdone')
-                AND (NOT compensating OR EXISTS (
-                  SELECT 1 FROM coordination.run_history h WHERE h.run_id = {runId} AND h.type = {HistoryEvents.CleanUpStarted}))) AS standing
-            WHERE place <= {Limit} ORDER BY place < {Limit}, created_at, effect_key
-            """,
-            row =>
-                (
-                    row.Text("effect_key"),
-                    new TurnAct(row.Text("tool"), null, row.Text("status") == "succeeded" ? TurnAct.Done : TurnAct.Unknown)
-                    {
-                        Scope = row.Text("scope"),
-                        IsCleanUp = row.Bool("compensating"),
-                    }
+    /// <summary>Includes the effects of a clean-up. Of too many effects, it takes the latest of those that do harm if they are repeated.</summary>
+    private List<(string Key, TurnAct Act)> EffectsOf(RunAccount account)
+    {
+        var own = account.All.Where(act => act.RunId == runId && act.Tool is not null).ToList();
+        var taken = own.Index().OrderBy(one => one.Item.IsIdempotent).ThenByDescending(one => one.Index).Take(Limit).ToList();
+        // The one that only shows that there are more comes first.
+        return
+        [
+            .. taken
+                .Skip(Limit - 1)
+                .Concat(taken.Take(Limit - 1).OrderBy(one => one.Index))
+                .Select(one => one.Item)
+                .Select(act =>
+                    (
+                        act.Key!,
+                        new TurnAct(act.Tool!, null, act.IsInDoubt ? TurnAct.Unknown : TurnAct.Done)
+                        {
+                            Scope = act.Scope,
+                            IsCleanUp = act.IsReversal,
+                        }
+                    )
                 ),
-            cancellationToken
-        );
+        ];
+    }
 
     /// <summary>Reads the records of the effects, the turn's message and the step's history, which intents carry too.</summary>
     private ValueTask<IReadOnlyList<Entry>> RecordsAsync(List<string> keys) =>
@@ -140,7 +142,8 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
     {
         var children = await work.QueryAsync(
             $"""
-            SELECT r.run_id, r.name, lower(r.status) AS status, r.plan, r.outputs, r.compensated
+            SELECT r.run_id, r.name, lower(r.status) AS status, r.plan, r.outputs, r.compensated,
+                {RunAccount.IsOfReversal("r")} AS is_reversal
             FROM coordination.run_child c JOIN coordination.run r ON r.run_id = c.run_id WHERE c.parent_run_id = {runId} ORDER BY r.accepted_at
             """,
             row =>
@@ -150,18 +153,15 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
                     row.Text("status"),
                     Parse(row.Text("plan"))?.At("steps").AsItems().FirstOrDefault().At("input"),
                     Parse(row.TextOrNull("outputs")),
-                    row.Texts("compensated").Count > 0
+                    row.Texts("compensated").Count > 0,
+                    row.Bool("is_reversal")
                 ),
             cancellationToken
         );
         List<TurnAct> acts = [];
-        foreach (var (child, name, status, input, outputs, isCompensated) in children.TakeWhile(_ => acts.Count < Limit))
+        foreach (var (child, name, status, input, outputs, isCompensated, isReversal) in children.TakeWhile(_ => acts.Count < Limit))
         {
-            var standingActs = await work.QueryAsync(
-                StandingActs.Query(work.Dialect, child),
-                row => StandingActs.Describe(row, child),
-                cancellationToken
-            );
+            var standingActs = (await RunAccount.ReadAsync(work, child, cancellationToken)).Descriptions;
             if (standingActs.Count == 0 && (status != RunInfo.Completed || isCompensated))
                 continue;
             var result = new
@@ -171,7 +171,7 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
                 outputs = BodyReference.IsIn(outputs) ? null : outputs,
             };
             var outcome = status == RunInfo.Completed ? TurnAct.Done : $"{status} after it had acted";
-            acts.Add(new(name, input, outcome) { Result = JsonSerializer.SerializeToElement(result) });
+            acts.Add(new(name, input, outcome) { Result = JsonSerializer.SerializeToElement(result), IsCleanUp = isReversal });
         }
 
         return acts;

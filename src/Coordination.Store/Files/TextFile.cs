@@ -8,6 +8,9 @@ namespace Coordination.Store;
 /// </summary>
 internal sealed class TextFile
 {
+    /// <summary>Refuses other encodings, whose letters would be lost without an error if they were read as UTF-8.</summary>
+    public static readonly Encoding StrictUtf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
     private readonly StringBuilder text = new();
     private readonly char[] block = new char[8_192];
     private readonly string name;
@@ -43,6 +46,9 @@ internal sealed class TextFile
             file.Append(count);
         return file.text.ToString();
     }
+
+    public static string NotUtf8(string name, DecoderFallbackException fault) =>
+        $"{name} is not in UTF-8: it has the byte 0x{Convert.ToHexString(fault.BytesUnknown ?? [])}. Save it as UTF-8.";
 
     private void Append(int count) => Check(text.Append(block, 0, count).Length);
 

@@ -22,6 +22,17 @@ internal sealed record ReleaseDefaults(string Release)
             ValidateNestedInput = true,
             HoldLoops = true,
             StrictSchemas = true,
+            RefusesOmittedNull = true,
+            ReusesRejectedIds = true,
+            StrictBallots = true,
+            BudgetsCoverBallots = true,
+            RequiresConfirmedAnswers = true,
+            CatchingHandles = true,
+            RecordsErrors = true,
+            DoubtsErrors = true,
+            RefusesRepeatedEffects = true,
+            RefusesUnrecordedWork = true,
+            AbortsLosingReads = true,
         };
 
     public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Newest];
@@ -42,6 +53,42 @@ internal sealed record ReleaseDefaults(string Release)
     public bool HoldLoops { get; private init; }
 
     public bool StrictSchemas { get; private init; }
+
+    /// <summary>Whether a step fails if its caller's member is null and the agent's cannot be. Otherwise the agent uses its default and warns.</summary>
+    public bool RefusesOmittedNull { get; private init; }
+
+    /// <summary>Whether a message whose turn was rejected can be sent again under its id.</summary>
+    public bool ReusesRejectedIds { get; private init; }
+
+    /// <summary>Whether a person decides a ballot in which a veto holder or an expert has not voted, or whose winner lacks diverse models.</summary>
+    public bool StrictBallots { get; private init; }
+
+    /// <summary>Whether a strict budget that is used up holds or fails a new ballot.</summary>
+    public bool BudgetsCoverBallots { get; private init; }
+
+    /// <summary>Whether an answer to a ballot throws if no host has confirmed it in time. Otherwise the client warns.</summary>
+    public bool RequiresConfirmedAnswers { get; private init; }
+
+    /// <summary>Whether a step completes after it has caught a certain failure, and never sees an unknown outcome.</summary>
+    public bool CatchingHandles { get; private init; }
+
+    /// <summary>Whether the journal keeps the class, the text and the data of a function's exception.</summary>
+    public bool RecordsErrors { get; private init; }
+
+    /// <summary>
+    /// Whether an error proves a failure only if the library has seen all requests refused. A call that may be repeated
+    /// is then retried after any other error.
+    /// </summary>
+    public bool DoubtsErrors { get; private init; }
+
+    /// <summary>Whether a step fails if it repeats an effect without saying whether that is a loop or a retry. Otherwise the run is marked.</summary>
+    public bool RefusesRepeatedEffects { get; private init; }
+
+    /// <summary>Whether a step in Python or TypeScript fails before it acts or waits, if it has done work that a replay would repeat or lose.</summary>
+    public bool RefusesUnrecordedWork { get; private init; }
+
+    /// <summary>Whether a read in Python or TypeScript is aborted when the code that has started it returns.</summary>
+    public bool AbortsLosingReads { get; private init; }
 
     /// <summary>Returns null if this release does not know them.</summary>
     public static ReleaseDefaults? Find(string release) => All.FirstOrDefault(defaults => defaults.Release == release.Trim());

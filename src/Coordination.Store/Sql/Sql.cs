@@ -10,6 +10,7 @@ namespace Coordination.Persistence;
 /// <list type="table">
 /// <item><term><c>run_id = {runId}</c></term><description>a parameter of the value's static type</description></item>
 /// <item><term><c>run_id {runIds:in}</c></term><description>a test against an array of any length</description></item>
+/// <item><term><c>FROM {runIds:keys} AS k</c></term><description>a table of ids, with the column <c>id</c></description></item>
 /// <item><term><c>{text:json}</c></term><description>a value for a JSON column</description></item>
 /// <item><term><c>{delay:fromNow}</c></term><description>the database's clock plus a duration, which may be negative</description></item>
 /// <item><term><c>LIMIT {count:literal}</c></term><description>a number as text, where the planner must see it</description></item>
@@ -123,7 +124,16 @@ internal sealed partial class Sql
         format == expected ? write : throw new ArgumentException($"This type has only the format '{expected}'.", nameof(format));
 
     private void AddArray(Array values, ColumnKind kind, string? format) =>
-        Add(values, kind, format is null ? null : Expect(format, "in", (dialect, name) => dialect.AnyOf("", name).TrimStart()));
+        Add(
+            values,
+            kind,
+            format switch
+            {
+                null => null,
+                "keys" when kind == ColumnKind.Uuid => (dialect, name) => dialect.Keys(name),
+                _ => Expect(format, "in", (dialect, name) => dialect.AnyOf("", name).TrimStart()),
+            }
+        );
 
     private void Add(object? value, ColumnKind kind, Func<SqlDialect, string, string>? write = null) =>
         parts.Add(new Part(write ?? ((_, name) => name), kind, value));

@@ -8,7 +8,14 @@ internal sealed class TeamRightException(string login, PostgresException refusal
 {
     public override string SqlState => PostgresErrorCodes.InsufficientPrivilege;
 
-    private static readonly string[] ViewsForPeople = ["coord_v1_steps", "own_question", "own_child_run", "own_ballot_record"];
+    private static readonly string[] ViewsForPeople =
+    [
+        "coord_v1_steps",
+        "own_question",
+        "own_answer",
+        "own_child_run",
+        "own_ballot_record",
+    ];
 
     // The server's text may be translated, but it always holds the relation's name.
     private static string Explain(string login, PostgresException refusal)

@@ -22,7 +22,7 @@ internal sealed class IdleEngine(IServiceProvider services, IUnitOfWorkFactory u
         while (true)
         {
             var idle = await ReadAsync(cancellationToken);
-            if (idle?.Steps.Any(step => step.Reason is WaitReason.Budget or WaitReason.Paused) is true)
+            if (idle?.Steps.Any(step => step is { Reason: WaitReason.Budget or WaitReason.Paused } or { Status: "ballot-wait" }) is true)
             {
                 await ReleaseHeldAsync(cancellationToken);
                 idle = await ReadAsync(cancellationToken);
@@ -58,7 +58,7 @@ internal sealed class IdleEngine(IServiceProvider services, IUnitOfWorkFactory u
         return Busy.Count > 0 || attempts?.Count > 0;
     }
 
-    /// <summary>Wakes the steps whose budget was raised or whose stop has ended.</summary>
+    /// <summary>Wakes the steps and ballots whose budget was raised or whose stop has ended.</summary>
     private async Task ReleaseHeldAsync(CancellationToken cancellationToken)
     {
         using var settler = ActivatorUtilities.CreateInstance<SpendSettler>(services);

@@ -202,6 +202,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
                 Attempt = step.Attempt,
                 AgentType = step.AgentType,
                 Input = JsonElement.Parse(step.Input!),
+                OmittedInput = step.OmittedInput,
                 TimeoutMs = 0,
             }
             : new CompensateCommand
@@ -211,6 +212,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
                 Attempt = step.Attempt,
                 AgentType = step.AgentType,
                 Input = JsonElement.Parse(step.Input!),
+                OmittedInput = step.OmittedInput,
                 Output = compensated.Output is { } output ? JsonElement.Parse(output) : null,
                 TimeoutMs = 0,
             };
@@ -250,15 +252,17 @@ internal sealed class DryRun : AgentContext, IStepCommands
 
     private async Task<JsonElement> CallAgentAsync(CancellationToken stop)
     {
+        var sent = (settings.Command as CompensateCommand)?.Input ?? ((ExecuteCommand)settings.Command).Input;
+        var input = agent.Adapter.InputOf(sent, settings.Command.OmittedInput, this);
         if (settings.Command is not CompensateCommand undo)
         {
-            return await agent.Adapter.ExecuteAsync(services!, ((ExecuteCommand)settings.Command).Input, this, stop);
+            return await agent.Adapter.ExecuteAsync(services!, input, this, stop);
         }
 
         await (
             settings.LoadStepJournal is null
-                ? agent.Adapter.CompensateAsync(services!, undo.Input, undo.Output ?? default, this, stop)
-                : agent.Adapter.CleanUpAsync(services!, undo.Input, await session.EffectsToCleanUpAsync(), this, stop)
+                ? agent.Adapter.CompensateAsync(services!, input, undo.Output ?? default, this, stop)
+                : agent.Adapter.CleanUpAsync(services!, input, await session.EffectsToCleanUpAsync(), this, stop)
         );
         return default;
     }

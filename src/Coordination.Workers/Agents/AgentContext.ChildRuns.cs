@@ -19,12 +19,14 @@ public abstract partial class AgentContext
     /// <returns>The completed child run.</returns>
     /// <exception cref="RunFailure">The child run did not complete.</exception>
     /// <exception cref="ArgumentException">The plan or the name is invalid.</exception>
-    public Task<RunInfo> CallAsync(string name, RunPlan plan, CancellationToken cancellationToken = default) =>
-        CallChildAsync(name, plan, identity: plan, cancellationToken);
+    public Task<RunInfo> CallAsync(string name, RunPlan plan, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(plan);
+        return CallChildAsync(name, plan, identity: OmittedInput.RemovedFrom(plan), cancellationToken);
+    }
 
     private Task<RunInfo> CallChildAsync(string name, RunPlan plan, object identity, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(plan);
         if (string.IsNullOrEmpty(name) || name.Length > 100 || name.Any(c => c is <= ' ' or > '~'))
         {
             throw new ArgumentException("A child run's name must be 1 to 100 printable ASCII characters without spaces.", nameof(name));
@@ -35,6 +37,7 @@ public abstract partial class AgentContext
         {
             session.Policy.CallingChild(name);
             var request = new Request(RequestKind.ChildRun, name, ArgumentHash.Of(identity)) { IsKeyed = true };
+            session.NoteCleanUp();
             return session.ScheduleAsync(request, allocate: null, call => AwaitChildAsync(call, plan), cancellationToken);
         }
 
@@ -141,11 +144,13 @@ public abstract partial class AgentContext
         {
             var run = await StartAsync(name, plan, call.Token);
             call.At = run.EndedAt;
+            Session.NoteTurnChildRun(name, plan, run);
             return run.ReadBy(ClientChecks.Default, Session.WarnOrRefuse);
         }
         catch (RunFailure failure)
         {
             call.At = failure.Run.EndedAt;
+            Session.NoteTurnChildRun(name, plan, failure.Run);
             throw;
         }
     }

@@ -47,6 +47,7 @@ public abstract partial class AgentContext
         where T : struct, Enum
     {
         var output = await OutputAsync<VoteOutput>(name, child);
+        Session.Failures.Inherit(name, (await child).Missing);
         return new BallotChoice<T>
         {
             Choice =

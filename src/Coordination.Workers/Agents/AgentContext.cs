@@ -92,6 +92,16 @@ public abstract partial class AgentContext
         Func<string, CancellationToken, Task<T>> call,
         Func<string, CancellationToken, Task<ProbeAnswer<T>>>? probe = null,
         DecisionToken? decision = null
+    ) => Effect(tool, args, identity: null, call, probe, decision);
+
+    /// <summary>The same, with the arguments that identify the request in a replay.</summary>
+    internal Task<T> Effect<T>(
+        EffectTool tool,
+        object? args,
+        object? identity,
+        Func<string, CancellationToken, Task<T>> call,
+        Func<string, CancellationToken, Task<ProbeAnswer<T>>>? probe,
+        DecisionToken? decision
     )
     {
         ArgumentNullException.ThrowIfNull(tool);
@@ -102,7 +112,7 @@ public abstract partial class AgentContext
                 $"Effect tool '{tool.Name}' needs a probe that checks whether the effect happened. Pass one.",
                 nameof(probe)
             )
-            : Session.PerformAsync(Session.Intent(tool, args, decision), call, probe, notes: null);
+            : Session.PerformAsync(Session.Intent(tool, args, decision, identity), call, probe, notes: null);
     }
 
     /// <inheritdoc cref="Effect{T}(string, EffectClass, object?, Func{string, CancellationToken, Task{T}})"/>
@@ -170,7 +180,8 @@ public abstract partial class AgentContext
     public T Kept<T>(string name, T otherwise) => Session.Kept.Find(name, otherwise);
 
     /// <summary>
-    /// Declares that the step's result is incomplete. Call it after catching an <see cref="EffectFailure"/>: a step that returns without declaring what is missing fails.
+    /// Declares that the step's result is incomplete. Without the defaults 0.6, and in a compensation, a step that has
+    /// caught an <see cref="EffectFailure"/> fails unless it calls this.
     /// </summary>
     /// <param name="what">What is missing, for a person to read; up to 500 characters.</param>
     /// <param name="failure">The failure that caused it, which also covers the uncaught failures of parallel calls; null covers every failure so far.</param>
@@ -184,8 +195,9 @@ public abstract partial class AgentContext
     internal bool? ChosenNestedValidation { get; init; }
 
     /// <inheritdoc cref="AgentOptions.ValidateNestedInput"/>
-    internal bool ValidatesNestedInput =>
-        ChosenNestedValidation ?? (SessionIfAny?.Defaults ?? ProgramDefaults.Of(ServicesIfAny)).ValidateNestedInput;
+    internal bool ValidatesNestedInput => ChosenNestedValidation ?? DefaultsOfStep.ValidateNestedInput;
+
+    internal ReleaseDefaults DefaultsOfStep => SessionIfAny?.Defaults ?? ProgramDefaults.Of(ServicesIfAny);
 
     /// <summary>An inline agent has no session, and can still ask a question.</summary>
     internal virtual EffectSession? SessionIfAny => Effects;

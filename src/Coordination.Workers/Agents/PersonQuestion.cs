@@ -34,4 +34,8 @@ public sealed class PersonQuestion<T>(string text)
 
 /// <param name="Schema">The JSON Schema that the person is shown.</param>
 /// <param name="FaultOf">Returns why an answer does not fit, or null.</param>
-internal sealed record AnswerForm(JsonElement Schema, Func<JsonElement, string?> FaultOf);
+internal sealed record AnswerForm(JsonElement Schema, Func<JsonElement, string?> FaultOf)
+{
+    /// <summary>Applies the rules that only a program in another language knows to an answer that fits the schema. Returns the fault, or null.</summary>
+    public Func<JsonElement, Task<string?>>? CheckAsync { get; init; }
+}

@@ -55,7 +55,11 @@ internal sealed partial class StepQuestions
             async call =>
             {
                 call.Token.ThrowIfCancellationRequested();
-                if (Unanswered(call.Request.Key!, question + call.Request.Value, terms, out T? value) is not { } open)
+                var fault =
+                    call.Recorded is null && terms.Form?.CheckAsync is { } check && answers.TryGetValue(call.Request.Key!, out var answer)
+                        ? await check(answer)
+                        : null;
+                if (Unanswered(call.Request.Key!, question + call.Request.Value, terms, out T? value, fault) is not { } open)
                 {
                     call.At = scheduler.Settings.Replay.SentAt;
                     return value!;

@@ -24,14 +24,20 @@ internal sealed partial class StepQuestions(
     }
 
     /// <summary>Returns the question to ask, or null if it has a valid answer.</summary>
-    private InputRequiredException? Unanswered<T>(string id, string question, QuestionTerms terms, out T? value)
+    private InputRequiredException? Unanswered<T>(
+        string id,
+        string question,
+        QuestionTerms terms,
+        out T? value,
+        string? foreignFault = null
+    )
     {
         value = default;
         var note = "";
         if (answers.TryGetValue(id, out var answer))
         {
             var fault = AgentValue.TryRead<T>(answer, "answer", out value, out var problem)
-                ? terms.Form?.FaultOf(answer)
+                ? terms.Form?.FaultOf(answer) ?? foreignFault
                 : problem!.Message;
             if (fault is null)
             {

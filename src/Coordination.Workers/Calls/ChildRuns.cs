@@ -17,13 +17,46 @@ internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings se
     {
         suspension.ThrowIfRaised();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(settings.Stop, cancellationToken);
-        var end = await EndAsync(name, plan, allowed: false, scheduler, either.Token);
+        var end = settings.Reversals is { } reversals
+            ? await ReverseAsync(name, plan, reversals, scheduler, either.Token)
+            : await EndAsync(name, plan, allowed: false, scheduler, either.Token);
         if (end is { Status: "rejected", Reason: ReasonCode.DepthExceeded })
         {
             end = IsAllowed(end) ? await EndAsync(name, plan, allowed: true, scheduler, either.Token) : end;
         }
 
         return end is { Status: "completed", ErasedAt: null } ? end : throw new RunFailure(name, end.AsStored());
+    }
+
+    /// <summary>A run that has ended cannot be repeated, so an operator's request starts another one in the place of one that has failed.</summary>
+    private async Task<RunInfo> ReverseAsync(
+        string name,
+        RunPlan plan,
+        IReversingChildren reversals,
+        StepScheduler scheduler,
+        CancellationToken cancellationToken
+    )
+    {
+        var end = await OfGenerationAsync(reversals.GenerationOf(name));
+        // The end that a step awaits lacks the standing acts.
+        return
+            end.Status != RunInfo.Completed
+            && await runs.GetAsync(end.RunId, cancellationToken) is { } whole
+            && reversals.NextGeneration(name, whole) is { } next
+            ? await OfGenerationAsync(next)
+            : end;
+
+        async Task<RunInfo> OfGenerationAsync(string generation)
+        {
+            reversals.NoteChild(name, generation, hasFailed: false);
+            var run = await EndAsync(name, plan, allowed: false, scheduler, cancellationToken, generation);
+            if (run.Status != RunInfo.Completed)
+            {
+                reversals.NoteChild(name, generation, hasFailed: true);
+            }
+
+            return run;
+        }
     }
 
     private static IEnumerable<Guid> IdsOf(StepCaller step, CallSettings settings, string name)
@@ -40,10 +73,11 @@ internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings se
         RunPlan plan,
         bool allowed,
         StepScheduler scheduler,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        string generation = ""
     )
     {
-        var id = ChildRunId.IdOf(step, settings.Undoes, name, allowed);
+        var id = ChildRunId.IdOf(step, settings.Undoes, name + generation, allowed);
         var isInHistory = scheduler.Current.Call?.IsKnown is true;
         Wait wait;
         RunInfo? end;
@@ -51,6 +85,11 @@ internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings se
         {
             await step.FlushAsync();
             var known = isInHistory ? await recorded.FindAsync(id, scheduler, cancellationToken) : null;
+            if (known is null && await settings.PauseAsync() is { } stop)
+            {
+                throw suspension.Raise(SuspendSignal.ForStop(stop));
+            }
+
             // Only a replay repeats a submission that was lost.
             wait = new Wait.ChildRuns([name]) { IsWatched = known is not null };
             end =
@@ -109,12 +148,18 @@ internal sealed record CallSettings
     /// <summary>The step is being compensated, so its child runs get different ids.</summary>
     public required bool Undoes { get; init; }
 
+    /// <summary>Null unless the step is being compensated.</summary>
+    public IReversingChildren? Reversals { get; init; }
+
     /// <summary>The step may have started child runs before.</summary>
     public required bool MayHaveHistory { get; init; }
 
     /// <summary>How long the step may wait in its slot before it is suspended.</summary>
     public required Func<TimeSpan> InPlace { get; init; }
     public required IReadOnlyDictionary<string, JsonElement> Answers { get; init; }
+
+    /// <summary>Returns the stop that keeps the step from starting a child run, or null.</summary>
+    public required Func<Task<FleetStop?>> PauseAsync { get; init; }
 
     /// <summary>Stops the attempt.</summary>
     public required CancellationToken Stop { get; init; }

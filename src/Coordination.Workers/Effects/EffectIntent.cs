@@ -25,6 +25,9 @@ internal sealed record EffectIntent
     public Request Request =>
         new(IsKept ? RequestKind.Effect : RequestKind.Read, Tool.Id, RequestHash) { Arguments = IsKept ? Args : null };
 
+    /// <summary>Numbers the requests that the agent's own code has made for this key in this execution, from 1; 0 for any other request.</summary>
+    public int Ordinal { get; init; }
+
     /// <summary>The scope's values for a person to read, canonical.</summary>
     public string ScopeText { get; init; } = "";
 
@@ -83,6 +86,8 @@ internal sealed record EffectIntent
 
         var json = args is JsonElement element ? element : WholeJson.Identifying(args);
         var scope = tool.Scope.Select(path => Member(tool, json, path)).ToArray();
+        // No JSON value begins like this part, so it cannot collide with a member of the scope.
+        string[] named = tool.Key is null ? [] : [$"key={tool.Key}"];
         var forms = CanonicalForms.Of(json);
         var canonical = IdentityIn(0);
         return new EffectIntent
@@ -91,7 +96,7 @@ internal sealed record EffectIntent
             Args = canonical.Args,
             ArgsHash = canonical.ArgsHash,
             Key = canonical.Key,
-            ScopeText = string.Join(", ", tool.Scope.Zip(scope, (path, value) => $"{path}={value[0]}")),
+            ScopeText = string.Join(", ", tool.Scope.Zip(scope, (path, value) => $"{path}={value[0]}").Concat(named)),
             Guard = canonical.Guard,
             Forms = forms.Length == 1 ? [] : [canonical, IdentityIn(^1)],
             Decision = decision,
@@ -101,7 +106,7 @@ internal sealed record EffectIntent
 
         EffectIdentity IdentityIn(Index form)
         {
-            var values = Array.ConvertAll(scope, value => value[form]);
+            string[] values = [.. scope.Select(value => value[form]), .. named];
             return new EffectIdentity(
                 EffectKey.Of(tenant, runId, step, tool.Id, values),
                 forms[form],

@@ -5,6 +5,9 @@ namespace Coordination.Workers;
 // A step's journal says that it has a clean-up, and gives that clean-up its input.
 internal sealed partial class EffectSession
 {
+    /// <inheritdoc cref="EffectLedger.NoteCleanUp"/>
+    public void NoteCleanUp() => ledger.NoteCleanUp();
+
     /// <summary>Reads the effects that this session's clean-up must release.</summary>
     /// <exception cref="PermanentFailure">The step's journal is gone.</exception>
     public async Task<PerformedEffects> EffectsToCleanUpAsync()

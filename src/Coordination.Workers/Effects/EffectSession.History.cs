@@ -189,6 +189,7 @@ internal sealed partial class EffectSession : IStepCommands
             new SchedulerSettings
             {
                 Replay = settings.Replay(),
+                Amend = settings.Offline is null ? Reversals.Amend : null,
                 Suspension = Suspension,
                 Command = settings.Command,
                 Answers = settings.Answers,
@@ -208,6 +209,7 @@ internal sealed partial class EffectSession : IStepCommands
                 LogEffectValues = settings.LogEffectValues,
                 ArgumentsOf = request => request.Kind == RequestKind.Effect ? Find(request.Key!)?.Args : null,
                 IsUndeclared = Failures.IsOpen,
+                FellBack = Failures.FellBack,
                 HasMessage = request => receives.GetValueOrDefault(request.Number)?.Message is not null,
             },
             HistoryWriter.Read(Resumed)

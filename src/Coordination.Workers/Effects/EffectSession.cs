@@ -28,7 +28,8 @@ internal sealed partial class EffectSession
         Suspension = new Suspension(settings.Time);
         Values = new TakenValues(journal, settings.Jitter);
         Mailbox = new Mailbox(settings, journal, Suspension);
-        Failures = new StepFailures(journal);
+        Failures = new StepFailures(journal) { RequiresDeclarations = settings.Command.Compensating };
+        Repeated = new RepeatedEffects(this);
         Swallowed = new SwallowedFailures(Failures);
         CutOffLoops = new CutOffLoops(Failures);
         Models = new ModelSpending(settings, journal, Failures);
@@ -41,6 +42,7 @@ internal sealed partial class EffectSession
         calls = new EffectCalls(settings, journal, ledger, ModelKeys, Failures, Suspension, results);
         doubts = new EffectDoubts(settings, journal, ledger, Suspension);
         replay = new ReplayGuard(settings, journal, ledger, Failures, Suspension);
+        Reversals = new RepeatedReversals(settings, journal, ledger);
     }
 
     public SessionSettings Settings => settings;
@@ -55,6 +57,10 @@ internal sealed partial class EffectSession
     public SwallowedFailures Swallowed { get; }
 
     public CutOffLoops CutOffLoops { get; }
+
+    public RepeatedReversals Reversals { get; }
+
+    public RepeatedEffects Repeated { get; }
 
     /// <summary>The scheduler's lock guards it.</summary>
     public RepeatedCalls RepeatedCalls => field ??= new RepeatedCalls(this, Scheduler.History);
@@ -174,7 +180,11 @@ internal sealed partial class EffectSession
 
     public SuspendSignal ReplayNow(string cause) => new(new Wait.Backoff(journal.Now, cause));
 
-    public EffectIntent Intent(EffectTool tool, object? args, DecisionToken? decision = null)
+    /// <param name="tool">The declaration.</param>
+    /// <param name="args">The arguments.</param>
+    /// <param name="decision">The decision that should allow the effect.</param>
+    /// <param name="identity">The arguments without the members that have their defaults, if only the caller knows those.</param>
+    public EffectIntent Intent(EffectTool tool, object? args, DecisionToken? decision = null, object? identity = null)
     {
         var intent = IntentOf(args);
         return Policy.AsRecorded(intent, args, IntentOf);
@@ -183,7 +193,7 @@ internal sealed partial class EffectSession
             ledger.AsRecorded(
                 EffectIntent.Of(tool.Under(settings.Command), value, settings.Tenant, settings.Command.RunId, StepOfKeys, decision) with
                 {
-                    RequestHash = ArgumentHash.Of(value),
+                    RequestHash = ArgumentHash.Of(identity ?? value) + (tool.Key is null ? "" : $"@{Digest.Of(tool.Key)}"),
                 }
             );
     }
@@ -197,13 +207,19 @@ internal sealed partial class EffectSession
     )
     {
         Policy.Calling(intent.Key);
+        intent = Repeated.Numbered(intent);
         return ScheduleAsync(
             intent.Request with
             {
                 IsKeyed = true,
             },
             added => added with { Key = intent.Key, Value = intent.ArgsHash },
-            pending => RequestAsync(AsRequested(intent, pending.Request), call, probe, notes),
+            async pending =>
+            {
+                var result = await RequestAsync(AsRequested(intent, pending.Request), call, probe, notes);
+                Repeated.Received(intent, pending);
+                return result;
+            },
             CancellationToken.None
         );
     }
@@ -230,7 +246,8 @@ internal sealed partial class EffectSession
         Swallowed.ThrowIfEarlierInIteration();
         replay.Requested(intent.Key);
         // Runs to its end even if the attempt is cancelled: the call gets the token, and its outcome must be recorded.
-        Task<EffectState> Execute() => SuspendableAsync(() => ExecuteAsync(intent, call, probe, notes, settings.Stop));
+        Task<EffectState> Execute() =>
+            SuspendableAsync(() => CertainAsync(intent, ExecuteAsync(intent, call, probe, notes, settings.Stop)));
         try
         {
             Policy.ThrowIfFallenBack(intent);
@@ -242,6 +259,24 @@ internal sealed partial class EffectSession
         {
             Swallowed.Note(failure);
             throw;
+        }
+        catch (PermanentFailure unreadable) when (Failures.CatchingHandles && intent.IsKept && Scheduler.Current.Call?.Recorded is null)
+        {
+            // The effect has happened, so the agent must not fall back as if it had failed.
+            throw Suspension.Raise(unreadable);
+        }
+    }
+
+    /// <summary>Keeps the failure of an effect that may have happened from the agent, whose fallback would act a second time.</summary>
+    private async Task<EffectState> CertainAsync(EffectIntent intent, Task<EffectState> execution)
+    {
+        try
+        {
+            return await execution;
+        }
+        catch (EffectFailure failure) when (Failures.CatchingHandles && Find(intent.Key) is { } known && EffectRules.IsUncertain(known))
+        {
+            throw BackoffAfter(failure, new AgentOptions()) is { } backoff ? new SuspendSignal(backoff) : Suspension.Raise(failure);
         }
     }
 
@@ -289,8 +324,14 @@ internal sealed partial class EffectSession
         {
             cancellationToken.ThrowIfCancellationRequested();
             Suspension.ThrowIfRaised();
+            if (settings.Offline is null && Reversals.Reopen(intent, ledger.Find(intent.Key)) is { } reopening)
+            {
+                await ledger.SettleAsync(intent, reopening);
+            }
+
             var known = ledger.Find(intent.Key);
             var move = EffectRules.Next(known, intent, probe is not null, journal.Now);
+            move = move == EffectMove.Refuse && found && Repeated.MayCallAgain(intent, known!) ? EffectMove.Call : move;
             await (settings.Offline?.AdmitAsync(intent, known, move) ?? Task.CompletedTask);
             switch (move)
             {
@@ -345,9 +386,6 @@ internal sealed partial class EffectSession
 
     private async Task<EffectFailure> ConflictAsync(EffectIntent intent, EffectState known)
     {
-        var detail =
-            $"The same effect was asked for with other arguments (hash {known.ArgsHash[..Math.Min(12, known.ArgsHash.Length)]} before, {intent.ArgsHash[..12]} now). "
-            + "Two effects of one tool in one step differ in a member of its scope; an argument a model words anew does not belong into a second call.";
         await journal.AppendAsync(
             journal.Record(JournalKind.Decision, intent) with
             {
@@ -355,11 +393,15 @@ internal sealed partial class EffectSession
                 Detail = $"before: {known.ArgsHash}",
             }
         );
+        var detail =
+            $"The same effect was asked for with other arguments (hash {known.ArgsHash[..Math.Min(12, known.ArgsHash.Length)]} before, {intent.ArgsHash[..12]} now). "
+            + Repeated.Conflict(intent);
         return Failures.Of(intent, ReasonCode.IdempotencyConflict, retryable: false, detail: detail);
     }
 
     /// <summary>Builds the intent of a read, whose key covers all its arguments.</summary>
-    public EffectIntent ReadIntent(EffectTool tool, object? args) => KeyedByArguments(Intent(tool, args), repetition: 0);
+    public EffectIntent ReadIntent(EffectTool tool, object? args, object? identity = null) =>
+        KeyedByArguments(Intent(tool, args, identity: identity), repetition: 0);
 
     /// <summary>Returns the intent with a key that covers all its arguments and the number of earlier identical calls.</summary>
     public EffectIntent KeyedByArguments(EffectIntent intent, int repetition) =>

@@ -24,6 +24,19 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
     /// </summary>
     public IReadOnlyList<string> Scope { get; init; } = [];
 
+    /// <summary>
+    /// Distinguishes this effect from the step's other effects of the same tool, as in a loop:
+    /// <c>Rent with { Key = month }</c>. It is part of the idempotency key, so it must be the same in every attempt. 1
+    /// to 200 characters.
+    /// </summary>
+    public string? Key { get; init; }
+
+    /// <summary>
+    /// Says that equal requests of a step are one effect, as in a retry loop: the later ones get the first result. A
+    /// <see cref="Scope"/> or a <see cref="Key"/> says so too.
+    /// </summary>
+    public bool Once { get; init; }
+
     /// <summary>The deduplication window: the same effect (tenant, tool, <see cref="Scope"/>) is allowed once within it, across all runs and steps. Up to 10 years. If
     /// null, each step may perform its own.</summary>
     public TimeSpan? OncePer { get; init; }
@@ -93,10 +106,11 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
     private readonly string? backend;
     private readonly int? mostCalls;
 
-    /// <summary>Applies the default retry limit of a command: that of the plan's retry policy, or the maximum for a compensation.</summary>
+    /// <summary>Applies the default retry limit of a command: that of the plan's retry policy, that of a vote, or the maximum for a compensation.</summary>
     internal EffectTool Under(StepCommand command) =>
         mostCalls is not null ? this
         : command is CompensateCommand ? this with { MostCalls = MostOfAll }
+        : command is VoteCommand ? this with { MostCalls = RetryDelays.CallsOfVote }
         : command is ExecuteCommand { Retry.MaxAttempts: > UsualCalls and var most } ? this with { MostCalls = most }
         : this;
 
@@ -108,6 +122,8 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
             : !Enum.IsDefined(Class) ? "Class must be one of EffectClass"
             : MostCalls is < 1 or > MostOfAll ? "MostCalls must be 1 to 100"
             : MostCostUsd is <= 0 or > 10_000 ? "MostCostUsd must be more than 0 and at most 10,000"
+            : Key is { Length: 0 or > 200 } ? "Key must be 1 to 200 characters"
+            : Key is not null && Class == EffectClass.Pure ? "Key is for effects, not for reads"
             : Major < 1 ? "Major must be 1 or more"
             : string.IsNullOrWhiteSpace(Backend) || Backend.Length > 100 ? "Backend must be 1 to 100 characters"
             : OncePer is { } per && (per <= TimeSpan.Zero || per > TimeSpan.FromDays(3_660))

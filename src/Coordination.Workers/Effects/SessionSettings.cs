@@ -105,6 +105,12 @@ internal sealed record SessionSettings
     public required Func<double> Jitter { get; init; }
     public required ILogger Logger { get; init; }
 
+    /// <summary>Returns the backoff of a vote after so many failures; null for any other command.</summary>
+    public TimeSpan? VoteBackoff(int failures, int calls, DateTimeOffset now) =>
+        Command is VoteCommand && Deadline is { } end
+            ? RetryDelays.OfVote(failures, calls, TimeSpan.FromMilliseconds(Command.TimeoutMs), end - now, Jitter())
+            : null;
+
     /// <summary>Identifies an effect in a text that may reach a log.</summary>
     public string LoggedScopeOf(EffectIntent intent) => LogEffectValues ? intent.ScopeText : $"key {intent.Key}";
 }

@@ -87,10 +87,11 @@ internal static class AgentInvocation
         CancellationToken stop
     )
     {
+        var input = agent.Adapter.InputOf(command.Input, command.OmittedInput, context);
         JsonElement output;
         try
         {
-            output = await context.RunAsync(() => agent.Adapter.ExecuteAsync(services, command.Input, context, stop));
+            output = await context.RunAsync(() => agent.Adapter.ExecuteAsync(services, input, context, stop));
         }
         catch (Exception error)
         {
@@ -136,7 +137,8 @@ internal static class AgentInvocation
         CancellationToken stop
     )
     {
-        await agent.Adapter.CompensateAsync(services, command.Input, command.Output ?? default, context, stop);
+        var input = agent.Adapter.InputOf(command.Input, command.OmittedInput, context);
+        await agent.Adapter.CompensateAsync(services, input, command.Output ?? default, context, stop);
         return StepReply.Compensated(command);
     }
 
@@ -149,9 +151,10 @@ internal static class AgentInvocation
     )
     {
         var effects = await context.Session.EffectsToCleanUpAsync();
+        var input = agent.Adapter.InputOf(command.Input, command.OmittedInput, context);
         return await context.RunAsync(async () =>
         {
-            await agent.Adapter.CleanUpAsync(services, command.Input, effects, context, stop);
+            await agent.Adapter.CleanUpAsync(services, input, effects, context, stop);
             return StepReply.Compensated(command);
         });
     }
@@ -166,12 +169,19 @@ internal static class AgentInvocation
     )
     {
         var vote = await context.RunAsync(() => Votes.AskAsync(agent, command, services, context, stop));
-        if (!vote.Chooses)
+        if (!vote.Chooses && effects?.Failures is { } failures)
         {
-            // An abstention asserts nothing that a caught failure could make wrong.
-            effects?.Failures.Excuse();
+            // A voter that abstains because a call has failed could not vote. Only its veto still counts.
+            var cause = failures.Undeclared?.Code ?? (failures.Missing.Count > 0 ? ReasonCode.Degraded : null);
+            if (cause is not null && vote.Veto is null)
+            {
+                vote = VoteAnswer.Abstain($"{VoteFailure.Rationale(cause)}. {vote.Rationale}".TrimEnd());
+            }
+
+            failures.Excuse();
         }
 
+        vote = vote with { Model = Votes.ModelName(effects?.Models.LastAnswering) ?? vote.Model };
         return StepReply.Voted(agent, command, vote.Lacking(effects?.Failures.Missing ?? []));
     }
 }

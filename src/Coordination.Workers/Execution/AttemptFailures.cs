@@ -48,7 +48,7 @@ internal static class AttemptFailures
                 exception is null ? verdict.Detail : StackTraceOf(exception),
                 incident
             );
-            return StepReply.Abstained(agent, vote, verdict, incident);
+            return StepReply.CouldNotVote(agent, vote, verdict, incident);
         }
 
         var (error, detail) = QuotedResult.Omit(exception, verdict.Detail);

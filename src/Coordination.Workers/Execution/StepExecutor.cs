@@ -9,6 +9,7 @@ internal sealed class StepExecutor(
     IServiceProvider services,
     RunClient runs,
     BodyStore bodies,
+    KnownStops stops,
     WorkerIdentity identity,
     ILoggerFactory loggers
 )
@@ -172,15 +173,24 @@ internal sealed class StepExecutor(
             _ => command,
         };
 
-    private static CallSettings Calls(AgentRegistration agent, StepCommand command, EffectSession effects, CancellationToken stop) =>
+    private CallSettings Calls(AgentRegistration agent, StepCommand command, EffectSession effects, CancellationToken stop) =>
         new()
         {
             Undoes = command.Compensating,
+            Reversals = command.Compensating ? effects.Reversals : null,
             MayHaveHistory = effects.MayHaveHistory,
             InPlace = () => WaitInPlace(agent),
             Answers = (command as ExecuteCommand)?.Answers ?? ExecuteCommand.NoAnswers,
+            PauseAsync = () => command.Compensating ? StopOfEverythingAsync(stop) : Task.FromResult<FleetStop?>(null),
             Stop = stop,
         };
+
+    /// <summary>A restore skips the compensations that had been executed, and a child run that one has started meanwhile would outlive it.</summary>
+    private async Task<FleetStop?> StopOfEverythingAsync(CancellationToken cancellationToken)
+    {
+        await stops.GetAsync(cancellationToken);
+        return stops.Holding(StopScopes.Line(StopScopes.Everything));
+    }
 
     /// <summary>How long a step may wait for a child run or a message before it is suspended.</summary>
     public static TimeSpan WaitInPlace(AgentRegistration agent) =>

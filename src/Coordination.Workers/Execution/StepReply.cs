@@ -106,8 +106,8 @@ internal sealed record StepReply(object Message, string Outcome)
     public static StepReply Voted(AgentRegistration agent, VoteCommand command, VoteAnswer answer) =>
         new(Votes.Signed(agent, Votes.Of(agent, command, answer)), "completed");
 
-    /// <summary>Builds the abstention of a voter that failed. It gives a reason code and an incident id; the error's details stay in the worker.</summary>
-    public static StepReply Abstained(AgentRegistration agent, VoteCommand command, Verdict verdict, string incidentId) =>
+    /// <summary>Builds the <see cref="VoteFailure"/> of a voter. It gives a reason code and an incident id; the error's details stay in the worker.</summary>
+    public static StepReply CouldNotVote(AgentRegistration agent, VoteCommand command, Verdict verdict, string incidentId) =>
         new(
             Votes.SignedIfPossible(
                 agent,
@@ -116,8 +116,8 @@ internal sealed record StepReply(object Message, string Outcome)
                     command,
                     VoteAnswer.Abstain(
                         agent.Votes
-                            ? $"could not vote: {verdict.Reason} (incident {incidentId})"
-                            : $"does not vote: its class is no IVoter (incident {incidentId})"
+                            ? $"{VoteFailure.Rationale(verdict.Reason)} (incident {incidentId})"
+                            : $"{VoteFailure.OfAgent}its class is no IVoter (incident {incidentId})"
                     )
                 )
             ),

@@ -4,8 +4,10 @@ using Coordination.Contracts;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Thrown when an effect, read or model call has failed and the library may not retry it now. An agent either reads <see cref="Code"/> and
-/// <see cref="Retryable"/> and declares what is missing (<see cref="AgentContext.Missing"/>), or lets the exception propagate to the worker.
+/// Thrown when an effect, read or model call has failed and the library may not retry it now. Under the defaults 0.6,
+/// catching it handles a certain failure, and <see cref="Exception.InnerException"/> is a copy of what the call's
+/// function has thrown. Without them, an agent either declares what is missing (<see cref="AgentContext.Missing"/>), or
+/// lets the exception propagate to the worker.
 /// </summary>
 [SuppressMessage("Naming", "CA1710", Justification = "Reads as what it is in an agent: catch (EffectFailure failure).")]
 public sealed class EffectFailure : Exception
@@ -17,8 +19,12 @@ public sealed class EffectFailure : Exception
     /// <param name="retryAfter">The minimum delay before a retry; null if there is none.</param>
     /// <param name="detail">For a person to read.</param>
     public EffectFailure(string tool, string code, bool retryable, TimeSpan? retryAfter = null, string? detail = null)
-        : base($"{tool}: {code}{(detail is null ? "" : ": " + detail)}")
+        : this(error: null, tool, code, retryable, retryAfter, detail) { }
+
+    internal EffectFailure(RecordedError? error, string tool, string code, bool retryable, TimeSpan? retryAfter, string? detail)
+        : base($"{tool}: {code}{(detail is null ? "" : ": " + detail)}", error?.Restore())
     {
+        Error = error;
         Tool = tool;
         Code = code;
         Retryable = retryable;
@@ -69,6 +75,15 @@ public sealed class EffectFailure : Exception
 
     /// <summary>The key of the effect that failed.</summary>
     internal string? Key { get; init; }
+
+    /// <summary>What the call's function has thrown, if the journal has it.</summary>
+    internal RecordedError? Error { get; }
+
+    /// <summary>Whether the agent has caught the failure and gone on to act, so that every later execution must get the same failure.</summary>
+    internal bool HasFallback { get; set; }
+
+    /// <summary>Whether the step is retried if this failure propagates. Making a read again is harmless, unless the agent has acted on its failure.</summary>
+    internal bool RetriesStep => Retryable || (Error is { IsUnexplained: true } && !HasFallback);
 
     /// <summary>The backend that the step will wait for, if the agent lets this failure propagate.</summary>
     internal BackendObstacle? Obstacle { get; set; }

@@ -53,8 +53,8 @@ internal static class FailureClassifier
                 RetryAfter = failure.RetryAfter,
             },
             EffectFailure failure => new(
-                failure.Retryable ? FailureClass.Transient : FailureClass.Permanent,
-                Code(failure.Code, ReasonCode.NonRetryable),
+                failure.RetriesStep ? FailureClass.Transient : FailureClass.Permanent,
+                failure is { RetriesStep: true, Retryable: false } ? ReasonCode.Degraded : Code(failure.Code, ReasonCode.NonRetryable),
                 Detail(failure)
             )
             {

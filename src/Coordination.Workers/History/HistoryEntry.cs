@@ -148,10 +148,15 @@ internal sealed record RecordedFailure(
     IReadOnlyList<string> StillWorks
 )
 {
-    public static RecordedFailure Of(EffectFailure failure) =>
-        new(failure.Tool, failure.Code, failure.Retryable, failure.RetryAfter, failure.Detail, failure.Key, failure.StillWorks);
+    public RecordedError? Error { get; init; }
 
-    public EffectFailure ToException() => new(Tool, Code, Retryable, RetryAfter, Detail) { Key = Key, StillWorks = StillWorks };
+    public static RecordedFailure Of(EffectFailure failure) =>
+        new(failure.Tool, failure.Code, failure.Retryable, failure.RetryAfter, failure.Detail, failure.Key, failure.StillWorks)
+        {
+            Error = failure.Error,
+        };
+
+    public EffectFailure ToException() => new(Error, Tool, Code, Retryable, RetryAfter, Detail) { Key = Key, StillWorks = StillWorks };
 }
 
 /// <summary>Changes how later replays treat earlier requests.</summary>

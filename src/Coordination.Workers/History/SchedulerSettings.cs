@@ -5,6 +5,9 @@ namespace Coordination.Workers;
 /// <summary>What <see cref="StepScheduler"/> needs from the attempt around it.</summary>
 internal sealed record SchedulerSettings
 {
+    /// <summary>Appends entries to the recorded history before its replay begins.</summary>
+    public Action<StepHistory, Action<HistoryEntry>>? Amend { get; init; }
+
     public required ReplaySettings Replay { get; init; }
     public required Suspension Suspension { get; init; }
     public required StepCommand Command { get; init; }
@@ -43,6 +46,9 @@ internal sealed record SchedulerSettings
 
     /// <summary>Whether the agent has neither handled the failure nor declared what is missing.</summary>
     public required Func<EffectFailure, bool> IsUndeclared { get; init; }
+
+    /// <summary>Called when the agent acts after it has seen a failure. The flag is true if that act is not in the history yet.</summary>
+    public Action<EffectFailure, bool>? FellBack { get; init; }
 
     /// <summary>Returns the recorded arguments of an effect, if the journal has them.</summary>
     public required Func<Request, byte[]?> ArgumentsOf { get; init; }

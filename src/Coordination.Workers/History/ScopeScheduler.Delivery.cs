@@ -320,6 +320,7 @@ internal sealed partial class ScopeScheduler
         if (call.Error is not null)
         {
             failed[call.Request.Number] = call;
+            withoutFallback.Add(call);
         }
 
         deliveredAt[call.Request.Number] = Step.Elapsed - stalled.Total;

@@ -9,6 +9,9 @@ internal sealed partial class ScopeScheduler
 
     /// <summary>The calls whose failure or cancellation the code has seen, by number.</summary>
     private readonly Dictionary<int, PendingCall> failed = [];
+
+    /// <summary>Those of them that no act has followed yet.</summary>
+    private readonly List<PendingCall> withoutFallback = [];
     private bool hasReturned;
     private Exception? thrown;
 
@@ -65,7 +68,11 @@ internal sealed partial class ScopeScheduler
             Step.History.InScope(Key).LastOrDefault(state => state.Request is { IsAct: true } or { Kind: RequestKind.Model })?.Number ?? 0;
         Retry([
             .. failed.Values.Where(call =>
-                (error is not null && SdkErrors.Wraps(error, call.Error!))
+                (
+                    error is not null
+                    && SdkErrors.Wraps(error, call.Error!)
+                    && call.Error is not EffectFailure { Retryable: false, HasFallback: true }
+                )
                 || (
                     call.Error is EffectFailure { Retryable: true } failure
                     && (Settings.IsUndeclared(failure) || lastFallback <= call.Entry.CompletedAfter)
@@ -99,6 +106,30 @@ internal sealed partial class ScopeScheduler
                 )
             );
             Array.ForEach(retried, number => failed.Remove(number));
+        }
+    }
+
+    /// <summary>
+    /// Reports the failures that an act follows. A backoff counts only if the code has reacted to it, because a parallel branch or a framework's next tool call
+    /// is no fallback. The caller holds the lock.
+    /// </summary>
+    private void NoteFallback(PendingCall act)
+    {
+        if (!act.Request.IsAct || withoutFallback.Count == 0)
+        {
+            return;
+        }
+
+        var followed = withoutFallback
+            .Where(call => call.Request.Key != act.Request.Key)
+            .Where(call =>
+                call is { Error: not EffectFailure { Retryable: true } } or { HasReaction: true, Request.BranchOfToolCall: null }
+            )
+            .ToHashSet();
+        withoutFallback.RemoveAll(followed.Contains);
+        foreach (var failure in followed.Select(call => call.Error).OfType<EffectFailure>())
+        {
+            Settings.FellBack?.Invoke(failure, !act.IsKnown);
         }
     }
 

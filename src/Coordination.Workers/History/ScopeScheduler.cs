@@ -133,6 +133,7 @@ internal sealed partial class ScopeScheduler
                 Step.Reached = Math.Max(Step.Reached, entry.Number);
                 (inline.Scope == this ? inline.Call : null)?.HasReaction = true;
                 failed.GetValueOrDefault(flow.After)?.HasReaction = true;
+                NoteFallback(call);
                 startsNow = Admit(call);
             }
             else if (IsSuspended && inline.Scope is null)

@@ -35,6 +35,7 @@ internal sealed class StepScheduler
             }
         }
 
+        settings.Amend?.Invoke(History, Append);
         Idle = new IdleWatch(this) { QuietTime = settings.Replay.QuietTime(History.Progress) };
         Root = new ScopeScheduler(this, caller: null) { Stop = settings.Stop };
         settings.Suspension.Scheduler = (wait, inPlace, token) => Current.Scope.WaitAsync(Current.Call!, wait, inPlace, token);

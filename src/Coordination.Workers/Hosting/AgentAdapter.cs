@@ -58,6 +58,13 @@ internal abstract class AgentAdapter
     /// <exception cref="PermanentFailure">A value does not fit its type.</exception>
     public virtual void Read(JsonElement input, bool validatesNested, JsonElement? output = null) { }
 
+    /// <summary>Returns the input with the omitted values that the agent would not supply itself.</summary>
+    public JsonElement InputOf(JsonElement input, JsonElement? omitted, AgentContext context) =>
+        omitted is null ? input : CallerValues.AddTo(input, CallerValuesOf(input, omitted), context);
+
+    protected virtual IReadOnlyList<CallerValue> CallerValuesOf(JsonElement input, JsonElement? omitted) =>
+        CallerValues.Of(input, omitted, typeof(JsonElement));
+
     public static bool IsAgent(Type type) => ShapesOf(type).Count > 0;
 
     /// <summary>The adapter for a class that implements <see cref="IAgent{TInput,TOutput}"/> exactly once.</summary>
@@ -185,6 +192,9 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
             ReadOutput(json);
         }
     }
+
+    protected override IReadOnlyList<CallerValue> CallerValuesOf(JsonElement input, JsonElement? omitted) =>
+        CallerValues.Of(input, omitted, typeof(TInput));
 
     /// <summary>The caller may not need the member, so only strict checks refuse the output. Strict replay does too if the JSON lacks the member.</summary>
     private static void ReportLosses(IReadOnlyList<ValueLoss> losses, AgentContext context)

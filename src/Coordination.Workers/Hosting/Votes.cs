@@ -12,6 +12,7 @@ internal static class Votes
     private const int MostText = 2_000;
     private const int MostEvidence = 50;
     private const int MostReference = 500;
+    private const int MaxModelLength = 200;
 
     /// <summary>Asks the voter.</summary>
     /// <exception cref="PermanentFailure">The request is for another voter, or the answer is null or invalid.</exception>
@@ -37,8 +38,14 @@ internal static class Votes
             context,
             cancellationToken
         );
+        if (answer is { Chooses: true } && request.Options.All(option => option.Name != answer.Choice))
+        {
+            context.Logger.VoteHasNoOption(agent.Type, command.BallotId, string.Join(", ", request.Options.Select(option => option.Name)));
+            throw new PermanentFailure("The voter chose none of the options.", ReasonCode.ContractInvalid);
+        }
+
         return answer is null ? throw new PermanentFailure("The voter returned null.", ReasonCode.ContractInvalid)
-            // A vote that violates the contract would not arrive. Check it here, where the worker can still abstain instead.
+            // A vote that violates the contract would not arrive. Check it here, where the worker can still report a failure instead.
             : ContractRules.Check(Of(agent, command, answer)) is [var problem, ..]
                 ? throw new PermanentFailure($"The voter returned an invalid vote: {problem.Message}", ReasonCode.ContractInvalid)
             : answer;
@@ -77,7 +84,7 @@ internal static class Votes
 
     public static CastVote Signed(AgentRegistration agent, CastVote vote) => agent.Options.VotingKey?.Sign(vote) ?? vote;
 
-    /// <summary>Leaves the vote unsigned if signing fails. The ballot decides whether an unsigned abstention counts.</summary>
+    /// <summary>Leaves the vote unsigned if signing fails. The ballot decides whether an unsigned failure counts.</summary>
     public static CastVote SignedIfPossible(AgentRegistration agent, CastVote vote)
     {
         try
@@ -89,6 +96,12 @@ internal static class Votes
             return vote;
         }
     }
+
+    /// <summary>Returns a provider's name of a model as a vote can carry it; null if the provider has named none.</summary>
+    public static string? ModelName(string? reported) =>
+        string.IsNullOrWhiteSpace(reported)
+            ? null
+            : string.Concat(reported.Trim().TakeLast(MaxModelLength).Select(letter => letter is > ' ' and <= '~' ? letter : '_'));
 
     private static string? Words(string? text, int max) => string.IsNullOrWhiteSpace(text) ? null : Text.Bounded(text, max);
 }

@@ -20,6 +20,9 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     /// <summary>The tool call that a person has just approved.</summary>
     public static AsyncLocal<FunctionInvocationContext?> ApprovedCall { get; } = new();
 
+    /// <summary>Set while the agent's own code is known to call a tool, so that the rule for its repeated effects applies.</summary>
+    public static AsyncLocal<bool> IsCalledByAgent { get; } = new();
+
     /// <summary>
     /// Set for a function that declares no scope. Its effects are told apart by all their arguments, and by how many equal calls a person has approved
     /// before.
@@ -130,6 +133,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         bool isApproved
     )
     {
+        first = IsCalledByAgent.Value && first.IsKept ? session.Repeated.Numbered(first) : first;
         var isApprovedAgain = tool.Scope.Count == 0 && isApproved;
         return session.ScheduleAsync(
             first.Request,
@@ -141,12 +145,14 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
                     session.RepeatedCalls.Seen(pending.Request, first, call);
                 }
 
-                if (call is not null && first.IsKept && pending.Request.Scope is null)
+                if (call is not null && pending.Request.Scope is null)
                 {
                     session.UnansweredCalls?.Add(call.CallContent.CallId, pending.Request.Key!);
                 }
 
-                var result = await PerformAsync(session.AsRequested(first, pending.Request), arguments);
+                var intent = session.AsRequested(first, pending.Request);
+                var result = await PerformAsync(intent, arguments);
+                session.Repeated.Received(intent, pending);
                 // The earlier request may have failed or been left out, and then this one has made the call.
                 pending.Value = pending.Recorded is null
                     ? (pending.Request.IsSuppressed && !pending.HasCalled ? "duplicate" : null)

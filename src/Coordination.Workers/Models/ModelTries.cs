@@ -78,7 +78,13 @@ internal sealed class ModelTries(
                 Stream?.Replay(seen);
             }
 
-            return (await response, older is not null);
+            var answer = await response;
+            if (inner is not EmbeddingCall)
+            {
+                session.Models.LastAnswering = answer.ModelId;
+            }
+
+            return (answer, older is not null);
         }
         catch (EffectFailure failure) when (failure.Key is { } key)
         {

@@ -14,7 +14,7 @@ internal static class StoredMessages
     private const string Item = "coordination:providerItem";
     private const string ResultKind = "coordination:result";
     private const string Origin = "coordination:origin";
-    private const string Notes = "coordination:notes";
+    private const string Notes = ConversationRules.NotesMember;
 
     private static readonly JsonSerializerOptions Compact = new() { Encoder = AgentJson.Options.Encoder };
 

@@ -221,6 +221,13 @@ internal static partial class WorkerLog
         string incidentId
     );
 
+    [LoggerMessage(
+        3033,
+        LogLevel.Warning,
+        "Voter {AgentType} chose none of the options of ballot {BallotId}, which are case-sensitive: {Options}"
+    )]
+    public static partial void VoteHasNoOption(this ILogger logger, string agentType, Guid ballotId, string options);
+
     [LoggerMessage(3029, LogLevel.Debug, "Effect {Tool} ({Scope}) was replayed: its recorded result is returned without a new call")]
     public static partial void EffectReplayed(this ILogger logger, string tool, LoggedScope scope);
 

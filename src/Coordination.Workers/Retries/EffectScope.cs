@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Runtime.InteropServices;
+using System.Text.Json;
 
 namespace Coordination.Workers;
 
@@ -82,6 +83,20 @@ internal sealed class EffectScope
     public bool HasWritten => hasWritten;
 
     public void Sent(HttpMethod? method) => hasWritten |= method is not null && method != HttpMethod.Get && method != HttpMethod.Head;
+
+    /// <summary>The requests that have reached the network, or that a program in another language has reported.</summary>
+    public SentRequests Observed { get; } = new();
+
+    /// <summary>The requests that have passed through the library's handler. A test's handler below it may answer them without a network.</summary>
+    public SentRequests Handled { get; } = new();
+
+    public SentRequests Requests => Observed.IsEmpty ? Handled : Observed;
+
+    /// <summary>How a program in another language has described the exception of its function.</summary>
+    public JsonElement? ForeignError { get; set; }
+
+    /// <summary>Why such a program cannot send the result that its function has returned.</summary>
+    public string? Unrecordable { get; set; }
 
     /// <summary>What the call has reported as spent; null if it has reported nothing.</summary>
     public Amount? Spent

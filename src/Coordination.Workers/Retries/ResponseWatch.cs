@@ -13,6 +13,7 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
     private const string Source = "HttpHandlerDiagnosticListener";
     private const string Sending = "System.Net.Http.Request";
     private const string Answered = "System.Net.Http.Response";
+    private const string Failed = "System.Net.Http.Exception";
     private static readonly Lazy<IDisposable> Watch = new(() => DiagnosticListener.AllListeners.Subscribe(new ResponseWatch()));
     private PropertyInfo? response;
 
@@ -25,20 +26,28 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
     {
         if (value.Name == Source)
         {
-            value.Subscribe(this, (name, _, _) => name == Answered || (name == Sending && EffectScope.Current is not null));
+            value.Subscribe(this, (name, _, _) => name == Answered || (name is Sending or Failed && EffectScope.Current is not null));
         }
     }
 
     public void OnNext(KeyValuePair<string, object?> value)
     {
-        if (value.Key == Sending)
+        if (value.Key == Sending && Member(value.Value, "Request") is HttpRequestMessage sent)
         {
-            if (value.Value?.GetType().GetProperty("Request")?.GetValue(value.Value) is HttpRequestMessage sent)
-            {
-                EffectScope.Current?.Sent(sent.Method);
-                EffectScope.Current?.Resends?.Sending(sent);
-            }
+            EffectScope.Current?.Sent(sent.Method);
+            EffectScope.Current?.Observed.Sending(sent.Method);
+            EffectScope.Current?.Resends?.Sending(sent);
+        }
+        else if (
+            value.Key == Failed
+            && (Member(value.Value, "Request"), Member(value.Value, "Exception")) is (HttpRequestMessage failed, Exception error)
+        )
+        {
+            EffectScope.Current?.Observed.Failed(failed.Method, error);
+        }
 
+        if (value.Key != Answered)
+        {
             return;
         }
 
@@ -47,6 +56,7 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
         EffectScope.Current?.Received(answer);
         if (answer?.RequestMessage is { } request)
         {
+            EffectScope.Current?.Observed.Answered(request.Method, answer.StatusCode);
             EffectScope.Current?.Resends?.Answered(request, answer.StatusCode);
         }
 
@@ -70,4 +80,6 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
     public void OnCompleted() { }
 
     public void OnError(Exception error) { }
+
+    private static object? Member(object? payload, string name) => payload?.GetType().GetProperty(name)?.GetValue(payload);
 }

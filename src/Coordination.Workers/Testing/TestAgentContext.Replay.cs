@@ -66,7 +66,9 @@ public sealed partial class TestAgentContext
     public async Task<TOutput> ReplayAsync<TInput, TOutput>(IAgent<TInput, TOutput> agent, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(agent);
-        var input = Recorded<TInput>(Course.Step.Input, "input");
+        var sent = JsonElement.Parse(Course.Step.Input ?? "null");
+        var values = CallerValues.Of(sent, Course.Step.OmittedInput, typeof(TInput));
+        var input = Recorded<TInput>(CallerValues.AddTo(sent, values, this).GetRawText(), "input");
         if (Interlocked.Exchange(ref isReplayed, true))
         {
             throw new InvalidOperationException("This context has replayed its step. Load the export again for another replay.");

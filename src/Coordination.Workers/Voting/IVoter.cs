@@ -8,7 +8,7 @@ public interface IVoter
 {
     /// <summary>
     /// Answers one question. It may be called again for the same question in another process after a crash, so make model calls and reads through the
-    /// context, which journals them. An exception becomes an abstention. Votes are sealed until the ballot closes: do not log them.
+    /// context, which journals them. After an exception that retries do not cure, the voter counts as silent. Votes are sealed until the ballot closes: do not log them.
     /// </summary>
     Task<VoteAnswer> VoteAsync(VoteQuestion question, AgentContext context, CancellationToken cancellationToken);
 }

@@ -25,13 +25,16 @@ public sealed record VoteAnswer
     /// <summary>An objection that cannot be outvoted.</summary>
     public VoteVeto? Veto { get; private init; }
 
-    /// <summary>The model that was asked, for the record. 1 to 200 printable ASCII characters.</summary>
+    /// <summary>
+    /// The model that answered: 1 to 200 printable ASCII characters. Set it for a model that is not called through the context. Otherwise the worker records
+    /// the name that the provider has reported with its last answer.
+    /// </summary>
     public string? Model { get; init; }
 
     /// <summary>SHA-256 of the prompt in hexadecimal digits, for the record.</summary>
     public string? PromptHash { get; init; }
 
-    /// <summary>Votes for an option. A vote for an option that the question does not have is recorded, but does not count.</summary>
+    /// <summary>Votes for an option. A voter that names an option which the question does not have has failed.</summary>
     /// <param name="option">The option's name.</param>
     /// <param name="confidence">0 to 1; null counts as 1.</param>
     /// <param name="rationale">The reasons, as data for people and, in a debate, for other voters to read.</param>

@@ -74,20 +74,20 @@ public sealed class The_refund_case
         var open = await desk.RowsAsync("SELECT ballot_id FROM coordination.coord_v1_ballots", row => row.GetGuid(0));
         await Parallel.ForEachAsync(
             open,
-            ct,
+            new ParallelOptions { MaxDegreeOfParallelism = 16, CancellationToken = ct },
             async (ballot, token) =>
             {
-                await desk.Client.AnswerAsync(ballot, "refund", "fraud-desk", cancellationToken: token);
+                await Should.ThrowAsync<InvalidOperationException>(() =>
+                    desk.Client.AnswerAsync(ballot, "refund", "fraud-desk", cancellationToken: token)
+                );
                 await desk.Client.AnswerAsync(ballot, "review", "ada", cancellationToken: token);
-                await desk.Client.AnswerAsync(ballot, "review", "bob", cancellationToken: token);
+                await Should.ThrowAsync<InvalidOperationException>(() =>
+                    desk.Client.AnswerAsync(ballot, "review", "bob", cancellationToken: token)
+                );
             }
         );
-        await Eventually.Until(
-            async () => await desk.CountAsync("coord_v1_ballot_record", "kind = 'answer'") == 3 * Ballots,
-            TimeSpan.FromMinutes(4),
-            "all answers to be recorded",
-            ct
-        );
+        // The client does not send an answer to a ballot that it finds decided.
+        (await desk.CountAsync("coord_v1_ballot_record", "kind = 'answer'")).ShouldBe(2 * Ballots);
         (
             await desk.CountAsync("coord_v1_decisions", "option = 'review' AND decided_by = 'people' AND outcome = 'DISSENT_ESCALATED'")
         ).ShouldBe(Ballots);

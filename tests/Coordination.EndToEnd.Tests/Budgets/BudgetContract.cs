@@ -109,6 +109,17 @@ public abstract class BudgetContract(bool onServers)
             .ShouldBe(["a1 ana paid-2026 $5.00", "a0 ana paid-2026 $1.00"]);
     }
 
+    [Fact]
+    public async Task Refuses_a_parents_next_call_as_soon_as_its_child_has_used_it_up()
+    {
+        await using var fleet = await StartAsync(onServers);
+
+        var end = await fleet.RunAsync(PlanOf(new Job(0, Then: "after-child")).Budget(tokens: 5_000, whenUsedUp: BudgetMode.Fail));
+
+        end.Reason.ShouldBe(ReasonCode.BudgetExceeded);
+        fleet.Calls.ShouldBe(["wordy"]);
+    }
+
     [Fact, Trait("req", "BKP-11")]
     public async Task Of_an_agent_type_counts_the_period_so_far_and_starts_again_with_the_next()
     {

@@ -139,6 +139,10 @@ internal sealed class Spenders : IAsyncDisposable
                     await context.CallAsync("child", PlanOf(new Job(2), next), cancellationToken);
                     await SubmitAsync(new Job(4), next, detached: true);
                     break;
+                case "after-child":
+                    await context.CallAsync("child", PlanOf(new Job(1, "wordy"), next), cancellationToken);
+                    await context.Ask(new Model(job.Model, calls), [new(ChatRole.User, "Sum it up.")], Short);
+                    break;
                 case "tool":
                     await context.Effect(
                         Coder,
@@ -180,7 +184,7 @@ internal sealed class Spenders : IAsyncDisposable
                     new ChatResponse(new ChatMessage(ChatRole.Assistant, "Could you clarify?"))
                     {
                         ModelId = $"{name}-2026",
-                        Usage = name == "silent" ? null : new() { InputTokenCount = 10, OutputTokenCount = 100 },
+                        Usage = name == "silent" ? null : new() { InputTokenCount = name == "wordy" ? 50_000 : 10, OutputTokenCount = 100 },
                     }
                 );
         }

@@ -33,7 +33,7 @@ public sealed class A_typed_plan
                 },
                 contract: "ledger.v1"
             );
-        Json(plan.Build() with { InheritDeadline = null }).ShouldBe(Json(byNames));
+        Json(OmittedInput.RemovedFrom(plan.Build()) with { InheritDeadline = null }).ShouldBe(Json(byNames));
         PlanHash.Of(plan).ShouldBe(PlanHash.Of(byNames));
     }
 

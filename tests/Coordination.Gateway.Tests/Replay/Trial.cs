@@ -132,6 +132,7 @@ internal sealed class Trial(int seed, Hops hops)
         RemoteProgram.Settings(epoch) with
         {
             Answers = answers.ToDictionary(),
+            DefaultsOfNewStep = Store.ReleaseDefaults.All[seed % 2],
             Replay = () =>
                 new ReplaySettings
                 {

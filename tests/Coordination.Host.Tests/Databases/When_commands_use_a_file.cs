@@ -78,6 +78,26 @@ public sealed class When_commands_use_a_file(When_commands_use_a_file.Embedded a
     }
 
     [Fact]
+    public async Task Another_process_records_a_reversal()
+    {
+        var run = await application.WaitingAsync("mailer");
+        var key = await application.EffectKeyAsync(run);
+        await application.DoAsync($"runs cancel {run}");
+        (await application.EndAsync(run)).StandingActs.ShouldHaveSingleItem();
+
+        await application.DoAsProcessAsync($"runs undo {run} --by-hand one");
+
+        await Eventually.Until(
+            async () => (await application.EndAsync(run)).StandingActs is [],
+            TimeSpan.FromSeconds(30),
+            "the record",
+            Cancel
+        );
+        (await application.RunAsProcessAsync($"effects release {run} {key}")).All.ShouldContain("holds no OncePer guard");
+        await application.DoAsync($"effects resolve {run} {key} happened");
+    }
+
+    [Fact]
     public async Task Another_process_pauses_and_resumes_work()
     {
         await application.DoAsProcessAsync("stop agent payer");

@@ -10,7 +10,7 @@ internal static class StoredColumns
         ballot_record: line
         ballot_rejection: problems
         budget: changed_by
-        conversation: key state labels
+        conversation: key state labels late_notes
         conversation_turn: message_id added state input reply submission
         dead_letter: detail body meta failures settled_because error
         effect: scope args_hash
@@ -51,6 +51,7 @@ internal static class StoredColumns
     /// <summary>What operators have written, and the names of records. The manual says that they stay.</summary>
     private static readonly string[] Kept = Parse(
         """
+        admission_erased_spend: tenant caller
         admission_limit: id changed_by
         admission_refusal: limit_id
         fleet_stop: set_by note ended_by

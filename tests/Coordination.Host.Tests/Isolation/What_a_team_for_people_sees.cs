@@ -35,7 +35,11 @@ public sealed class What_a_team_for_people_sees(Intruders intruders)
         (await foreign.GetRequiredService<RunClient>().GetQuestionsAsync(cancellationToken: Cancel)).ShouldBeEmpty();
         (await intruders.As("questions").ReadAsync("SELECT body FROM coordination.own_question")).ShouldBeEmpty();
         await Should.ThrowAsync<ArgumentException>(() => client.AnswerAsync(run, "one", "pay", "true", "ana", Cancel));
-        await client.AnswerAsync(run, "one", "pay", true, "ana", Cancel);
+        var inbox = desk.GetRequiredService<PeopleInbox>();
+        var item = (await inbox.GetAsync(run, Cancel)).ShouldHaveSingleItem();
+        await inbox.AnswerAsync(item, true, "ana", Cancel);
+        await Should.ThrowAsync<InvalidOperationException>(() => inbox.AnswerAsync(item, false, "ben", Cancel));
+        (await intruders.As("questions").ReadAsync("SELECT body FROM coordination.own_answer")).ShouldBeEmpty();
         await intruders.ShouldCompleteAsync(run);
     }
 
@@ -101,6 +105,11 @@ public sealed class What_a_team_for_people_sees(Intruders intruders)
         (await strangers.RecordAsync(id, Cancel)).ShouldBeEmpty();
         (await Street.Blue.GetRequiredService<BallotClient>().GetAsync(id, Cancel)).ShouldBeNull();
         Street.Open(sealedId);
+        var item = (await desk.GetRequiredService<PeopleInbox>().GetAsync(cancellationToken: Cancel)).Single(one => one.Ballot is not null);
+        item.Options.Select(option => option.Name).ShouldBe(["refund", "review", "refuse"]);
+        await Should.ThrowAsync<ArgumentException>(() => strangers.AnswerAsync(id, "refund", "eve", cancellationToken: Cancel));
+        await ballots.AnswerAsync(id, "review", "ana", cancellationToken: Cancel);
+        await Should.ThrowAsync<InvalidOperationException>(() => ballots.AnswerAsync(id, "refund", "ben", cancellationToken: Cancel));
     }
 
     [Fact]

@@ -160,7 +160,7 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("\"protocol\":1", "\"protocol\":2", "version 2")]
+    [InlineData("\"protocol\":1", "\"protocol\":3", "version 3")]
     [InlineData("script.v1", "Script", "not a contract name")]
     public async Task A_hello_that_cannot_be_served_is_refused_on_both_sides(string valid, string invalid, string cause)
     {

@@ -210,6 +210,29 @@ public abstract class When_a_backup_is_restored : IAsyncLifetime
         bank.ShouldNotContain("pay Ida");
     }
 
+    [Fact]
+    public async Task A_lost_failure_after_which_a_step_has_fallen_back_keeps_work_paused()
+    {
+        await StartAsync(defaults: "0.6");
+        var gate = (await TypeAsync("stop tool card --json")).Json.GetProperty("stop").GetProperty("id").GetGuid();
+        var run = await Runs.SubmitAsync(
+            Plan.Named("order").Step("pay", "cashier", new Order("card", "Ida")).Build(),
+            cancellationToken: Cancel
+        );
+        await Eventually.Until(async () => await NumberAsync("count(*) FROM coordination.step_claim") > 0, Patience, "the step", Cancel);
+        await StopAsync();
+        var backup = await CopyAsync();
+        await StartAsync(defaults: "0.6");
+        await TypeAsync($"resume {gate}");
+        await EndsAsync(run, "completed");
+        await StopAsync();
+        saved = (await TypeAsync("restore save")).Out;
+        database = backup;
+        await TypeAsync("restore begin -");
+
+        (await TypeAsync("restore finish - --accept-repeats", ExitCode.Failed)).Error.ShouldContain($"run {run}, step pay: fallback");
+    }
+
     protected abstract string TokenColumn { get; }
 
     protected abstract Task<string> CreateAsync();
@@ -218,11 +241,13 @@ public abstract class When_a_backup_is_restored : IAsyncLifetime
 
     protected abstract Task<Func<CoordinationBuilder, CoordinationBuilder>> ConnectAsync();
 
-    private async Task StartAsync()
+    private async Task StartAsync(string? defaults = null)
     {
         var (builder, connect) = (Generic.CreateEmptyApplicationBuilder(null), await ConnectAsync());
+        if (defaults is not null)
+            builder.Services.AddCoordinationDefaults(defaults);
         builder.Services.AddCoordination(parts => connect(parts).AddRuns());
-        builder.Services.AddErasureClient().AddSingleton(bank).AddAgent<Clerk>("clerk");
+        builder.Services.AddErasureClient().AddSingleton(bank).AddAgent<Clerk>("clerk").AddAgent<Cashier>("cashier");
         host = builder.Build();
         await host.StartAsync(Cancel);
     }
@@ -276,6 +301,21 @@ public abstract class When_a_backup_is_restored : IAsyncLifetime
     }
 
     public sealed record Order(string Tool, string Customer);
+
+    private sealed class Cashier : IAgent<Order, string>
+    {
+        public async Task<string> ExecuteAsync(Order input, AgentContext context, CancellationToken cancellationToken)
+        {
+            try
+            {
+                return await context.Effect<string>("card", EffectClass.Keyed, input, (_, _) => throw new PermanentFailure("Declined."));
+            }
+            catch (EffectFailure)
+            {
+                return await context.Effect("wallet", EffectClass.Keyed, input, (key, _) => Task.FromResult(key));
+            }
+        }
+    }
 
     public sealed class On_a_file : When_a_backup_is_restored
     {

@@ -12,7 +12,7 @@ namespace Coordination.Host.Tests.Submissions;
 public sealed class Admission_in_a_file(AdmissionSite.InFile site) : AdmissionContract(site), IClassFixture<AdmissionSite.InFile>
 {
     [Fact]
-    public async Task A_step_whose_detached_run_is_refused_is_retried_and_submits_it_later()
+    public async Task A_step_whose_detached_run_is_refused_waits_without_using_an_attempt_and_submits_it_later()
     {
         var (blocker, detached) = (await Runs.SubmitAsync(PlanOf("work"), new() { Requester = "one-step" }, Token), Guid.CreateVersion7());
         var run = await Runs.SubmitAsync(PlanOf("work", new(Detached: detached)), new() { Requester = "ana" }, Token);
@@ -23,6 +23,8 @@ public sealed class Admission_in_a_file(AdmissionSite.InFile site) : AdmissionCo
         (await Runs.GetAsync(detached, Token)).ShouldBeNull();
         await CompleteAsync(blocker);
         await CompleteAsync(detached, run);
+        Persistence.Sql attempt = $"SELECT attempt FROM coordination.coord_v1_steps WHERE run_id = {run}";
+        (await Site.Get<IUnitOfWorkFactory>().QueryAsync(attempt, row => row.Int("attempt"), Token)).ShouldBe([1]);
     }
 }
 
@@ -127,9 +129,7 @@ public abstract class AdmissionContract(AdmissionSite site)
         foreach (var id in (string[])["1", "2", "3"])
             turns.Add((await chat.SendAsync(new(), id, options, Token)).RunId);
 
-        (await TryAsync(chat.SendAsync(new(), "4", options with { WhenBusy = WhenBusy.Interrupt }, Token))).ShouldBe(
-            AdmissionRefusal.CallerRuns
-        );
+        (await TryAsync(chat.SendAsync(new(), "4", options, Token))).ShouldBe(AdmissionRefusal.CallerRuns);
 
         (await chat.SendAsync(new(), "3", options, Token)).RunId.ShouldBe(turns[2]);
         (await chat.GetTurnsAsync(cancellationToken: Token)).Count.ShouldBe(3);
@@ -191,6 +191,63 @@ public abstract class AdmissionContract(AdmissionSite site)
         refusal.RetryAfter.ShouldBe(TimeSpan.FromDays(1) - TimeProvider.System.GetUtcNow().TimeOfDay, TimeSpan.FromMinutes(1));
         await Runs.SubmitAsync(PlanOf("work", new(Usd: 100)), options, Token);
         await CompleteAsync(await Runs.SubmitAsync(PlanOf("work"), new() { Requester = "spender" }, Token));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task An_erasure_does_not_reset_what_a_caller_has_spent_today(bool isSettled)
+    {
+        var options = new SubmitOptions
+        {
+            Requester = $"erased-{isSettled}",
+            Labels = [new("erasure", $"{isSettled}")],
+            HasDefaultLimits = true,
+        };
+        await CompleteAsync(await Runs.SubmitAsync(PlanOf("work", new(Usd: 100)), options, Token));
+        await (isSettled ? site.Get<SpendSettler>().SettleAsync(Token) : Task.CompletedTask);
+
+        var result = await site.Get<ErasureClient>().EraseLabelAsync("erasure", $"{isSettled}", cancellationToken: Token);
+        await site.Get<SpendSettler>().SettleAsync(Token);
+
+        (result.Runs, result.IsComplete).ShouldBe((1, true));
+        (await TryAsync(Runs.SubmitAsync(PlanOf("work"), options, Token))).ShouldBe(AdmissionRefusal.CallerSpending);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_rejected_message_can_be_sent_again_under_its_id_only_with_the_new_defaults(bool isNew)
+    {
+        var runs = new RunClient(site.Get<IUnitOfWorkFactory>(), site.Get<EnvelopeFactory>(), TimeProvider.System)
+        {
+            ReusesRejectedIds = isNew,
+        };
+        var (key, job) = ($"redelivered-{isNew}", new AdmissionSite.Job());
+        var tooLong = runs.Conversation(AdmissionSite.Work, key, plan: plan => plan.Within(TimeSpan.FromDays(20)));
+        var first = await tooLong.SendAsync(job, "m1", cancellationToken: Token);
+        (await runs.WaitAsync(first.RunId, Patience, Token)).Status.ShouldBe("rejected");
+        var conversation = runs.Conversation(AdmissionSite.Work, key);
+
+        var second = await conversation.SendAsync(job, "m1", cancellationToken: Token);
+        site.Gate(second.RunId).SetResult();
+
+        second.RunId.ShouldBe(first.RunId);
+        (await runs.WaitAsync(second.RunId, Patience, Token)).Status.ShouldBe(isNew ? "completed" : "rejected");
+        (await conversation.GetTurnsAsync(cancellationToken: Token))
+            .Select(turn => turn.Status)
+            .ShouldBe(isNew ? [TurnStatus.Rejected, TurnStatus.Completed] : [TurnStatus.Rejected]);
+    }
+
+    [Fact]
+    public async Task An_occurrence_of_a_schedule_waits_for_room()
+    {
+        var options = new SubmitOptions { Requester = "ana" };
+        var blocker = await Runs.SubmitAsync(PlanOf("single"), options, Token);
+        var schedules = site.Get<ScheduleClient>();
+        await schedules.PutAsync("nightly", PlanOf("single"), new() { Cron = "0 3 * * *" }, Token);
+
+        var occurrence = await schedules.RunNowAsync("nightly", cancellationToken: Token);
+        await Eventually.Until(async () => await Runs.GetAsync(occurrence, Token) is not null, Patience, "the occurrence", Token);
+        await schedules.DeleteAsync("nightly", cancellationToken: Token);
+
+        await CompleteAsync(blocker, occurrence);
     }
 
     [Fact]

@@ -19,6 +19,7 @@ public abstract class AdmissionSite(bool onServers) : IAsyncLifetime
 
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("admission-");
     private readonly ConcurrentDictionary<Guid, TaskCompletionSource> gates = new();
+    private readonly ConcurrentDictionary<Guid, bool> submitting = new();
     private readonly List<IHost> hosts = [];
     private string database = "";
 
@@ -54,9 +55,16 @@ public abstract class AdmissionSite(bool onServers) : IAsyncLifetime
         {
             var builder = Generic.CreateEmptyApplicationBuilder(null);
             builder.Services.AddCoordination(c =>
-                (onServers ? c.UseRabbitMq($"{broker}").UsePostgres(database) : c.UseInMemory().UseSqlite(database)).AddRuns()
+                (onServers ? c.UseRabbitMq($"{broker}").UsePostgres(database) : c.UseInMemory().UseSqlite(database)).AddRuns(runs =>
+                    runs.MaxDeadline = TimeSpan.FromDays(10)
+                )
             );
-            builder.Services.AddSingleton(this).AddAgent<Worker>(Work).AddAgent<Worker>("flood").AddAgent<Worker>("single");
+            builder
+                .Services.AddErasureClient()
+                .AddSingleton(this)
+                .AddAgent<Worker>(Work)
+                .AddAgent<Worker>("flood")
+                .AddAgent<Worker>("single");
             hosts.Add(builder.Build());
         }
         await hosts[0].Services.MigrateFromTemplateAsync(token);
@@ -98,7 +106,7 @@ public abstract class AdmissionSite(bool onServers) : IAsyncLifetime
                 await context.CallAsync("child", Plan.Named("child").Step("one", "single", new Job()), cancellationToken);
             if (job.Detached is { } detached)
             {
-                if (context.Attempt > 1 && site.Retried.TrySetResult())
+                if (!site.submitting.TryAdd(context.RunId, true) && site.Retried.TrySetResult())
                     await site.Gate(detached).Task.WaitAsync(cancellationToken);
                 var options = new SubmitOptions
                 {

@@ -18,7 +18,7 @@ public sealed class When_a_team_meets_an_admission_limit(Street street)
     {
         var (team, login) = (street.NameOf("shop"), street.Logins["shop"]);
         var plan = Plan.Named("limited").Step("one", "blue-work", new Street.Parcel(1));
-        var (first, forged) = (Guid.CreateVersion7(), Guid.CreateVersion7());
+        var (first, forged, bare) = (Guid.CreateVersion7(), Guid.CreateVersion7(), Guid.CreateVersion7());
         (await TypeAsync(login.Database, "set", "team", team, "--runs", "9")).ExitCode.ShouldBe(ExitCode.Failed);
         (await TypeAsync(street.Owner, "set", "team", team, "--runs", "1")).Out.ShouldContain("is 1 unfinished run(s)");
         try
@@ -30,7 +30,7 @@ public sealed class When_a_team_meets_an_admission_limit(Street street)
             refusal.Cause.ShouldBe(AdmissionRefusal.TeamRuns);
             await Eventually.Until(async () => await street.Shop.GetAsync(first, Token) is not null, Street.Patience, "the run", Token);
 
-            // The team takes a slot without a limit, and sends its submission to the broker.
+            // The team sends one submission to the broker with a slot that it has taken without a limit, and one without a slot.
             await using var own = NpgsqlDataSource.Create(login.Database);
             (
                 await own.ReadAsync(
@@ -44,14 +44,21 @@ public sealed class When_a_team_meets_an_admission_limit(Street street)
                 Requester = "x",
             };
             await street.SendAsync("shop", Street.Message(Wire.RunsEndpoint, submission, forged));
+            await street.SendAsync("shop", Street.Message(Wire.RunsEndpoint, submission with { RunId = bare }, bare));
 
-            (await street.Shop.WaitAsync(forged, Street.Patience, Token)).Reason.ShouldBe(ReasonCode.QueueFull);
+            (await street.Shop.WaitAsync(bare, Street.Patience, Token)).Reason.ShouldBe(ReasonCode.QueueFull);
+            await Eventually.Until(async () => await street.Shop.GetAsync(forged, Token) is not null, Street.Patience, "the run", Token);
+            (await Typed.RunAsync("runs", "show", $"{forged}", "--database", street.Owner, "--json")).Out.ShouldContain(
+                "room under the admission limit"
+            );
             (await TypeAsync(street.Owner, "list")).Out.ShouldContain($"team:{team}\t1\t\t2");
             street.Open(first);
             street.Open(forged);
             (await street.Shop.WaitAsync(first, Street.Patience, Token)).Status.ShouldBe("completed");
-            await street.Shop.SubmitAsync(plan, new() { RunId = forged }, Token);
             (await street.Shop.WaitAsync(forged, Street.Patience, Token)).Status.ShouldBe("completed");
+            street.Open(bare);
+            await street.Shop.SubmitAsync(plan, new() { RunId = bare }, Token);
+            (await street.Shop.WaitAsync(bare, Street.Patience, Token)).Status.ShouldBe("completed");
         }
         finally
         {

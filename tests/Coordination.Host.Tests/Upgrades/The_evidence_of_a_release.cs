@@ -13,7 +13,11 @@ public sealed class The_evidence_of_a_release
         named[0].NotEnforced.ShouldContain("budgets");
         named[0].NotEnforced.ShouldNotContain("stops");
         named[0].PossiblyNotEnforced.ShouldBeEmpty();
-        named[1].NotEnforced.ShouldBe(["checks of approvals, chat histories and stored values"]);
+        named[1]
+            .NotEnforced.ShouldBe([
+                "checks of approvals, chat histories and stored values",
+                "callers' default values, and repeating a failed reversal",
+            ]);
         named[1].PossiblyNotEnforced.ShouldBe(["holding a step that contradicts its history"]);
     }
 

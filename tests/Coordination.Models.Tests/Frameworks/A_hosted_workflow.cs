@@ -196,6 +196,31 @@ public sealed class A_hosted_workflow
         (await host.EndAsync(await SubmitAsync(host))).Reason.ShouldBe("QUALITY_REJECTED");
     }
 
+    [Fact]
+    public async Task Shows_the_next_turn_the_child_run_that_its_tool_has_called()
+    {
+        await using var provider = ScriptedProvider.Start(request =>
+            request.Body.Contains("A-17") ? Reply.Text("Paid.") : Reply.ToolCall("pay", """{"order":"A-17"}""")
+        );
+        await using var host = await Embedded.StartAsync(services =>
+            services.AddSingleton(shop).AddSingleton(new Factory(null, Make)).AddAIAgent<Factory>("flow").AddAgent<Payer>("payer")
+        );
+        var chat = host.Runs.Conversation(new AgentContract<AIAgentRequest, AIAgentReply>("flow"), "ada");
+
+        foreach (var id in new[] { "first", "second" })
+            await host.Runs.WaitAsync(await chat.SendAsync(new() { Prompt = "Pay my order." }, id), Embedded.Patience);
+
+        shop.Refunds.ShouldHaveSingleItem();
+        provider.Refusals.ShouldBeEmpty();
+
+        AIAgent Make(AgentContext context)
+        {
+            var pay = AIFunctionFactory.Create((string order) => context.CallAsync<string>("pay", "payer", new Order(order)), "pay");
+            var agent = new ChatClientAgent(context.ToolLoop(provider.Chat(Sdk.OpenAIChat)), name: "payer", tools: [context.ReadTool(pay)]);
+            return AgentWorkflowBuilder.BuildSequential(agent).AsAIAgent();
+        }
+    }
+
     private static Task<Embedded> StartAsync(string? publishAs, Func<AgentContext, AIAgent> create) =>
         Embedded.StartAsync(services => services.AddSingleton(new Factory(publishAs, create)).AddAIAgent<Factory>("flow"));
 
@@ -246,6 +271,14 @@ public sealed class A_hosted_workflow
 
     private static AIAgent Refusing(IChatClient model) =>
         new ChatClientAgent(model).AsBuilder().Use((_, _, _, _, _) => throw new PermanentFailure("The draft breaks a rule.")).Build();
+
+    private sealed record Order(string Id);
+
+    private sealed class Payer(Shop shop) : IAgent<Order, string>
+    {
+        public async Task<string> ExecuteAsync(Order input, AgentContext context, CancellationToken cancellationToken) =>
+            $"{await shop.RefundTool(context).InvokeAsync(new() { ["cents"] = 500 }, cancellationToken)}";
+    }
 
     private sealed record Factory(string? PublishAs, Func<AgentContext, AIAgent> Make) : IAIAgentFactory
     {

@@ -294,7 +294,8 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
         }
         catch (EffectFailure failure)
         {
-            context.Missing(path, failure);
+            if (!context.Session.Failures.CatchingHandles)
+                context.Missing(path, failure);
             return await ActAsync(path + "f", value);
         }
     }

@@ -242,6 +242,9 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
                 TimeoutMs = 0,
             },
             Policy = ReplayPolicies.For(isStrict),
+            DefaultsOfNewStep = new TestAgentContext { Defaults = isStrict && seed % 2 == 1 ? "0.6" : "0.5" }
+                .Session
+                .Defaults,
             KeepModelAnswers = change == Change.Prompts,
             Replay = () =>
                 new ReplaySettings

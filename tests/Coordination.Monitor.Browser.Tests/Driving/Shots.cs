@@ -13,12 +13,6 @@ internal static class Shots
         Folder is null
             ? Task.CompletedTask
             : page.ScreenshotAsync(
-                new PageScreenshotOptions
-                {
-                    Path = Path.Combine(Folder, $"{name}.jpg"),
-                    Type = ScreenshotType.Jpeg,
-                    Quality = 80,
-                    Animations = ScreenshotAnimations.Disabled,
-                }
+                new PageScreenshotOptions { Path = Path.Combine(Folder, $"{name}.png"), Animations = ScreenshotAnimations.Disabled }
             );
 }

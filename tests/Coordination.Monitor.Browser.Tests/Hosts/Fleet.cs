@@ -157,7 +157,7 @@ internal sealed class Says : IVoter
         var word = Text(script, context.AgentType) ?? question.Options[0].Name;
         var why = Text(script, "why") ?? $"Because {word} is what the tests say.";
         var evidence = Text(script, "evidence") ?? $"doc/{context.AgentType}";
-        var answer = VoteAnswer.For(word.TrimStart('!'), 0.9, why, [evidence]);
+        var answer = VoteAnswer.For(word.TrimStart('!'), 0.9, why, [evidence]) with { Model = Text(script, "model") };
         return Task.FromResult(word.StartsWith('!') ? answer.WithVeto(why, evidence) : answer);
     }
 

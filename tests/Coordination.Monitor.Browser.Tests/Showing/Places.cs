@@ -31,6 +31,7 @@ internal static class Places
         new("comparison", world => $"/runs/compare?a={world.Done}&b={world.Failed}", "Compare two runs", "review"),
         new("consensus", _ => "/consensus", "Ballots", "although one test is red?"),
         new("voters", _ => "/consensus/voters", "Voter calibration", "voter"),
+        new("independence", _ => "/consensus/independence", "Voter independence", "reported"),
         new("an open ballot", world => $"/consensus/{world.OpenBallot}", "Ballot", "None of these options"),
         new("a decided ballot", world => $"/consensus/{world.DecidedBallot}", "Ballot", "Because yes is what the tests say."),
         new("decisions", _ => "/decisions", "Decisions", "Which account is to be credited?"),

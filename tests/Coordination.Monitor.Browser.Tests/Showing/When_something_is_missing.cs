@@ -15,6 +15,7 @@ public sealed partial class When_something_is_missing(Chromium chromium, World w
         "/runs",
         "/consensus",
         "/consensus/voters",
+        "/consensus/independence",
         "/effects",
         "/timers",
         "/dead-letters",
@@ -56,13 +57,15 @@ public sealed partial class When_something_is_missing(Chromium chromium, World w
         foreach (var route in Lists)
         {
             await tab.TurnToAsync(route);
-            var text = await tab.Page.Locator("main").InnerTextAsync();
-            text.ShouldMatch("(?i)no .* yet|nothing|is empty|no timer|no dead letters|no open dead letters|no agent", route);
+            await Assertions.Expect(tab.Page.Locator("main")).ToContainTextAsync(Empty, new() { UseInnerText = true, IgnoreCase = true });
             await Axe.ShouldPassAsync(tab.Page, route);
             await Shots.TakeAsync(tab.Page, $"empty{route.Replace('/', '-')}");
         }
         await tab.ShouldBeSoundAsync("an empty monitor");
     }
+
+    [GeneratedRegex("no .* yet|nothing|is empty|no timer|no dead letters|no open dead letters|no agent", RegexOptions.IgnoreCase, 1_000)]
+    private static partial Regex Empty { get; }
 
     [GeneratedRegex("no such|is known|There is no|not registered|does not exist|has this id", RegexOptions.IgnoreCase, 1_000)]
     private static partial Regex Missing { get; }

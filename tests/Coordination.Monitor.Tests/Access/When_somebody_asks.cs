@@ -275,6 +275,12 @@ public sealed class When_somebody_asks
                 parameters = new { verdict = "happened" },
                 reason = "x",
             },
+            OperationKind.EffectRelease => new
+            {
+                kind,
+                targets = new[] { new { run = id, effect = "K" } },
+                reason = "x",
+            },
             OperationKind.BallotAnswer => new
             {
                 kind,

@@ -48,7 +48,7 @@ public sealed class A_configuration_that_is_wrong
         Database,
         "ConnectionStrings:CoordinationBroker=app:secret@broker.invalid"
     )]
-    [InlineData("add the voters and policies to CoordinationOptions.Consensus", "Coordination:ConsensusFile=consensus.json")]
+    [InlineData("Coordination:ConsensusFile: absent.json cannot be read", "Coordination:ConsensusFile=absent.json")]
     [InlineData(
         "team login team-shop may not do. Set Coordination:Role=Worker",
         Broker,

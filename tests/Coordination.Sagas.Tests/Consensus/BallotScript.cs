@@ -77,7 +77,9 @@ internal sealed class BallotScript
         double? confidence = null,
         VoteVeto? veto = null,
         string? evidence = null,
-        int? round = null
+        int? round = null,
+        string? rationale = null,
+        string? model = null
     )
     {
         var vote = new CastVote
@@ -89,7 +91,8 @@ internal sealed class BallotScript
             Choice = choice,
             Confidence = confidence,
             Veto = veto,
-            Rationale = $"{voter} thinks so",
+            Rationale = rationale ?? $"{voter} thinks so",
+            Model = model,
             Evidence = evidence is null ? null : [evidence],
             QuestionHash = State.Opening.Policy.Signed ? QuestionHash.Of(BallotQuestion.Of(State, voter, Now)) : null,
         };

@@ -16,7 +16,7 @@ internal sealed class RandomBallot
         BallotOpening? opening;
         do opening = Host(random, out var message).TryOpen(message).Opening;
         while (opening is null);
-        ballot = new BallotScript(opening, checksEveryState);
+        ballot = new BallotScript(opening with { IsStrict = random.Next(2) == 0 ? true : null }, checksEveryState);
         names = [.. opening.Seats.Select(seat => seat.Elector.Voter), "judge", "stranger"];
     }
 
@@ -101,7 +101,7 @@ internal sealed class RandomBallot
             (pick % 23) switch
             {
                 0 => "both",
-                1 or 2 => Coordination.Sagas.Consensus.Vote.Abstain,
+                1 or 2 or 4 or 5 => Coordination.Sagas.Consensus.Vote.Abstain,
                 3 => Coordination.Sagas.Consensus.Vote.Recused,
                 var n => n % 2 == 0 ? "refund" : "review",
             },
@@ -120,7 +120,9 @@ internal sealed class RandomBallot
                 _ => null,
             },
             pick % 3 == 0 ? $"e{pick % 5}" : null,
-            pick % 17 == 0 ? 1 + pick % 4 : null
+            pick % 17 == 0 ? 1 + pick % 4 : null,
+            rationale: pick % 23 is 4 or 5 ? "could not vote: RATE_LIMITED (incident 1)" : null,
+            model: pick % 2 == 0 ? "shared" : null
         );
 
     private void Deliver(IBallotMessage message, string? user)

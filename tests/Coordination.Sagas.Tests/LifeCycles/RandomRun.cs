@@ -190,6 +190,13 @@ internal sealed class RandomRun(int seed)
             Force = OneIn(3),
         };
         yield return new UndoRun { RunId = RunId, RequestedBy = "ana" };
+        foreach (var step in run.Steps.Where(_ => run.IsTerminal && OneIn(4)))
+            yield return new RecordReversal
+            {
+                RunId = RunId,
+                StepId = step.Id,
+                RequestedBy = "ana",
+            };
         RunTimer[] timers =
         [
             .. RunTimers.Of(run).Keys.Where(timer => timer.Kind != RunTimerKind.Deadline || OneIn(2)),

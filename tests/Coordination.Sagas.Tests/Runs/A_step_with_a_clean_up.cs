@@ -144,7 +144,7 @@ public sealed class A_step_with_a_clean_up
             if (decision.Actions.OfType<RunAction.Compensate>().Any(sent => run[sent.StepId].CleanUp is null))
                 (run.KeepsResults && run.Ending!.OnlyCleansUp is true).ShouldBeFalse();
             if (run.Ending is null)
-                run.Steps.Any(step => step.CleanUp?.Stage == CleanUpStage.Due).ShouldBeFalse();
+                run.Steps.Any(step => step.CleanUp is { Stage: CleanUpStage.Due, PollAt: null }).ShouldBeFalse();
             decision.Actions.OfType<RunAction.Record>().Count(one => one.Entry.Type == HistoryEvents.Ended).ShouldBeLessThan(2);
         }
         cleanUps.ShouldBeGreaterThan(1_000);

@@ -114,6 +114,7 @@ internal sealed class RunPipeline
             SubmitRun m => driver.HandleAsync(Behavior(saga, m, order)),
             CancelRun m => driver.HandleAsync(Behavior(saga, m, order)),
             UndoRun m => driver.HandleAsync(Behavior(saga, m, order)),
+            RecordReversal m => driver.HandleAsync(Behavior(saga, m, order)),
             StepCompleted m => driver.HandleAsync(Behavior(saga, m, order)),
             StepFailed m => driver.HandleAsync(Behavior(saga, m, order)),
             StepCompensated m => driver.HandleAsync(Behavior(saga, m, order)),

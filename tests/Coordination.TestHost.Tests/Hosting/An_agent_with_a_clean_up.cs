@@ -102,7 +102,7 @@ public sealed class An_agent_with_a_clean_up
 
         (await test.RunToEndAsync(run.RunId)).NotCompensated.ShouldBeEmpty();
         airline.Released.ShouldBe(["child 4"]);
-        airline.CleanedUp.Distinct().ShouldBe(["child"]);
+        airline.CleanedUp.Distinct().ShouldBe(["child", "parent"]);
     }
 
     [Fact]
@@ -132,6 +132,28 @@ public sealed class An_agent_with_a_clean_up
         var lane = Monitor.RunTimeline.Of(file, test.Now()).Lanes.Single(lane => lane.Undo);
         lane.Status.ShouldBe("failed");
         lane.Bars.Where(bar => bar.Kind == "undo").Select(bar => bar.Detail).ShouldBe(["clean-up", "clean-up"]);
+    }
+
+    [Fact]
+    public async Task Tells_a_later_turn_of_a_reversal_that_was_recorded_after_the_end_of_its_turn()
+    {
+        await using var test = await StartAsync(
+            async (job, context, _) =>
+            {
+                if (job == "next")
+                    return string.Concat(context.Conversation.History.Select(message => message.Text));
+                await context.Effect(Reserve, new Job(job), (_, _) => Task.FromResult(new Note("seat")));
+                throw new PermanentFailure("Sold out.");
+            }
+        );
+        var chat = test.Runs.Conversation(Desk, "ada");
+        var failed = await test.RunToEndAsync((await chat.SendAsync(new("book"), "1")).RunId);
+
+        await test.Runs.RecordReversalAsync(failed.RunId, "desk", "ana");
+        await test.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        var history = (await test.RunToEndAsync(await chat.SendAsync(new("next"), "2"))).Value.Text;
+        history.ShouldContain("[These calls of turn 1 have since been reversed: reserve.]");
     }
 
     [Fact]

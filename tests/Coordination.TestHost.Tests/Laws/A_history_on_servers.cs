@@ -11,12 +11,30 @@ public sealed class A_history_on_servers
     public async Task Keeps_the_laws()
     {
         await using var installation = await ServerInstallation.StartAsync();
-        foreach (var history in Enumerable.Range(TestSeed.First(0), 3).Select(Generator.Draw).Prepend(Tour()))
+        var payouts = A_payout.Histories.Values.Select((operations, index) => new History(-2 - index, Installation.KeepEnded, operations));
+        foreach (
+            var history in Enumerable
+                .Range(TestSeed.First(0), 3)
+                .Select(Generator.Draw)
+                .Select(WithoutRetries)
+                .Prepend(Tour())
+                .Concat(payouts)
+        )
         {
             var trial = await Trial.RunAsync(history, installation);
             Assert.True(trial.Violation is null, $"{trial}");
         }
     }
+
+    /// <summary>The retries of a failing reversal take hours.</summary>
+    private static History WithoutRetries(History history) =>
+        history with
+        {
+            Operations =
+            [
+                .. history.Operations.Select(one => one is SetBank { State: BankState.Fails } ? new SetBank(BankState.Refuses) : one),
+            ],
+        };
 
     /// <summary>A few random histories would miss most of the rules that PostgreSQL has in its own functions.</summary>
     private static History Tour()

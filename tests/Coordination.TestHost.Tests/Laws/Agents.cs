@@ -21,7 +21,14 @@ internal sealed record Reply(string Text);
 /// <param name="OptionalMembers">How many optional members the callers' input has.</param>
 /// <param name="Trims">Whether the agents cut the history to its last messages, without regard for tool calls.</param>
 /// <param name="Threshold">The most cents that <see cref="Tools.PayAmount"/> pays without an approval.</param>
-internal sealed record Build(string Instructions = "Be brief.", int OptionalMembers = 0, bool Trims = false, int Threshold = 500);
+internal sealed record Build(string Instructions = "Be brief.", int OptionalMembers = 0, bool Trims = false, int Threshold = 500)
+{
+    /// <summary>Whether the callers of payouts have a contract whose default currency differs from the workers'.</summary>
+    public bool CallersDefaultToEuro { get; init; }
+
+    /// <summary>An argument of the reversal.</summary>
+    public string? Memo { get; init; }
+}
 
 internal static class Agents
 {

@@ -24,7 +24,7 @@ public sealed class Any_history(ITestOutputHelper output)
     {
         var histories = Enumerable.Range(TestSeed.First(0), TestSize.Of(100, 2_000)).Select(Generator.Draw).ToList();
         var batches = histories
-            .GroupBy(history => (history.KeepConversations, history.KeepsAnswers))
+            .GroupBy(history => (history.KeepConversations, history.KeepsAnswers, history.Defaults))
             .SelectMany(alike => alike.Chunk(HistoriesPerInstallation));
         var trials = new ConcurrentQueue<Trial>();
         await Parallel.ForEachAsync(
@@ -84,6 +84,19 @@ public sealed class Any_history(ITestOutputHelper output)
         trial.Installation.Outside.Calls.Count(call => call.Target == Target.Bank).ShouldBe(2);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task That_repeats_a_lost_request_after_its_clean_up_is_rejected(bool isTurn)
+    {
+        var channel = isTurn ? Channel.Hosted : Channel.Submission;
+        var send = new Send(new Request(1, channel, Id: 1, Order: 1, Fate.WaitsAfterPaying) { Reserves = true });
+        Operation[] operations = [new BackUp(), send, new Pass(TimeSpan.FromDays(2)), new Restore(WithFile: true), send];
+
+        var trial = (await RunAsync(new History(Seed: 0, TimeSpan.FromDays(60), operations) { UsesHttp = true }))[0];
+
+        Assert.True(trial.Violation is null, $"{trial}");
+        trial.Installation.Outside.Calls.Count(call => call.Target == Target.Bank).ShouldBe(1);
+    }
+
     [Fact]
     public async Task That_cancels_a_run_whose_step_still_completes_keeps_the_reservation()
     {
@@ -111,6 +124,19 @@ public sealed class Any_history(ITestOutputHelper output)
 
             Assert.True(trial.Violation is null, $"{trial}");
         }
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task That_loses_an_answer_in_a_restore_names_its_run_unless_it_was_an_approval(bool approves)
+    {
+        var send = new Send(new Request(1, Channel.Submission, Id: 1, Order: 1, Fate.WaitsBeforePaying));
+
+        var trial = (
+            await RunAsync(new History(Seed: 0, Installation.KeepEnded, [send, new BackUp(), new Answer(approves), new Restore(true)]))
+        )[0];
+
+        Assert.True(trial.Violation is null, $"{trial}");
+        trial.Oracle.Outcomes.Contains(Outcome.RestoreNamedADenial).ShouldBe(!approves);
     }
 
     private static async Task<List<Trial>> RunAsync(params History[] histories)

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Coordination.Client;
 using Coordination.Contracts;
 using Coordination.Persistence;
 using Coordination.Workers;
@@ -32,7 +33,11 @@ internal sealed class EmbeddedInstallation : Installation
 
     public static async Task<Installation> StartAsync(History history)
     {
-        var installation = new EmbeddedInstallation(history.KeepConversations) { KeepsAnswers = history.KeepsAnswers };
+        var installation = new EmbeddedInstallation(history.KeepConversations)
+        {
+            KeepsAnswers = history.KeepsAnswers,
+            Defaults = history.Defaults,
+        };
         await File.WriteAllBytesAsync(installation.database.File, await Template.Value, Token);
         await installation.StartAsync();
         return installation;
@@ -50,6 +55,8 @@ internal sealed class EmbeddedInstallation : Installation
             await host.SweepAsync(Token);
         }
     }
+
+    public override Task RefreshLimitsAsync() => host.AdvanceAsync(AdmissionGate.Fresh, Token);
 
     public override async Task<DbConnection> ConnectAsync()
     {
@@ -146,10 +153,15 @@ internal sealed class EmbeddedInstallation : Installation
             coordination =>
             {
                 coordination.AddRuns(options => SetRetention(options, keepConversations));
+                coordination.AddConsensus(PayoutAgents.AddPolicy);
                 Agents.AddTo(coordination.Services, this);
+                PayoutAgents.AddTo(coordination.Services, this);
                 AddOperator(coordination.Services);
             },
-            Options,
+            Options with
+            {
+                Defaults = Defaults,
+            },
             Token
         );
         Api = new(() => HttpApi.StartAsync(host.Services));

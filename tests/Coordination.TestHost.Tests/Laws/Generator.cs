@@ -91,6 +91,18 @@ internal sealed class Generator
         for (var move = 0; move < Moves; move++)
             operations.AddRange(OneOf(moves)(this));
 
+        if (random.Next(12) == 0)
+            operations.Add(new AtLimit(Occupy() with { InTransaction = true }, Interrupting()));
+        if (random.Next(3) > 0)
+            AddPayouts();
+        if (random.Next(12) == 0)
+            operations.AddRange([
+                new Send(New(Fate.WaitsBeforePaying)),
+                new BackUp(),
+                new Answer(Approves: false),
+                new Restore(WithFile: true),
+            ]);
+
         // Ends all runs, and shows the model what each conversation has kept.
         if (operations.OfType<Lose>().Any())
             operations.Add(new Pass(TimeSpan.FromMinutes(5)));
@@ -98,6 +110,13 @@ internal sealed class Generator
         foreach (var last in requests.Where(request => request.IsTurn).Reverse().DistinctBy(request => request.Channel).ToList())
             operations.Add(new Send(AskAgain(last)));
         return operations;
+    }
+
+    private void AddPayouts()
+    {
+        var payouts = new PayoutMoves(random);
+        operations.InsertRange(random.Next(operations.Count), payouts.Draw());
+        operations.AddRange([.. payouts.Draw(), .. PayoutMoves.Ending]);
     }
 
     private T OneOf<T>(params T[] values) => values[random.Next(values.Length)];

@@ -12,6 +12,9 @@ internal sealed record History(int Seed, TimeSpan KeepConversations, IReadOnlyLi
     /// <summary>Whether its caller uses the HTTP API wherever that can express a request.</summary>
     public bool UsesHttp { get; init; }
 
+    /// <summary>The release whose defaults its installation has.</summary>
+    public string Defaults => Seed % 2 == 0 ? "0.5" : "0.6";
+
     /// <summary>Removes and simplifies operations for as long as the history breaks the same law.</summary>
     public static async Task<Trial> ShrinkAsync(Trial failed, Func<History, Task<Trial>> runAsync)
     {

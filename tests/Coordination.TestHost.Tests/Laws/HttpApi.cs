@@ -24,6 +24,8 @@ internal sealed class HttpApi(WebApplication app) : IAsyncDisposable
         builder
             .Services.AddSingleton(host.GetRequiredService<IUnitOfWorkFactory>())
             .AddSingleton(host.GetRequiredService<RunClient>())
+            .AddSingleton(host.GetRequiredService<BallotClient>())
+            .AddSingleton(host.GetRequiredService<PeopleInbox>())
             .AddSingleton(host.GetRequiredService<TimeProvider>());
         builder.AddCoordinationApi(api =>
         {

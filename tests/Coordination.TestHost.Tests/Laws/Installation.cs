@@ -14,10 +14,14 @@ internal abstract class Installation : IAsyncDisposable
 
     public Outside Outside { get; set; } = new();
 
+    public Ledger Ledger { get; set; } = new();
     public Build Build { get; set; } = new();
 
     /// <inheritdoc cref="History.KeepsAnswers"/>
     public Channel KeepsAnswers { get; protected init; } = Channel.Hosted;
+
+    /// <inheritdoc cref="History.Defaults"/>
+    public string Defaults { get; protected init; } = "0.5";
 
     /// <summary>The application's client.</summary>
     public abstract RunClient Runs { get; }
@@ -40,6 +44,9 @@ internal abstract class Installation : IAsyncDisposable
 
     /// <summary>Skips time, if it can.</summary>
     public abstract Task PassAsync(TimeSpan time);
+
+    /// <summary>Waits until clients and hosts have read the admission limits again.</summary>
+    public abstract Task RefreshLimitsAsync();
 
     /// <summary>Opens the application's own connection to the database.</summary>
     public abstract Task<DbConnection> ConnectAsync();

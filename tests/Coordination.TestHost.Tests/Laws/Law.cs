@@ -14,6 +14,11 @@ internal enum Law
     NoCallEvadesItsApproval = 7,
     ASendersChoiceHolds = 8,
     AReservationIsReleasedOnce = 9,
+    AnAgentGetsItsCallersValues = 10,
+    AReportMatchesTheTarget = 11,
+    WhatIsOwedCanBePaidBack = 12,
+    ARestoreKeepsARefusal = 13,
+    ALimitLosesNoWork = 14,
 }
 
 internal sealed class Violation(Law law, string message) : Exception(message)
@@ -91,4 +96,18 @@ internal enum Outcome
     RefusedOverHttp,
     AnsweredOverHttp,
     CancelledOverHttp,
+
+    PaidInTheCallersDefault,
+    PaymentReversed,
+    PaymentStandsWithoutCompensation,
+    CleanedUpAfterChildRun,
+    ReversalRepeated,
+    AskedAboutAReversal,
+    ReversedByHand,
+    PaidAgainAfterReversal,
+    ErasureKeptWhatIsOwed,
+    RestoreKeptARefusal,
+    RestoreNamedADenial,
+    LostRefusalRejected,
+    InterruptionAtLimit,
 }

@@ -207,14 +207,15 @@ internal sealed record Pass(TimeSpan Time) : Operation
 {
     public override Task ApplyAsync(Trial trial) => trial.Installation.PassAsync(Time);
 
-    public override string ToString() => Time.Days > 0 ? $"let {Time.Days} days pass" : $"let {Time.Minutes} minutes pass";
+    public override string ToString() => Time.Days > 0 ? $"let {Time.Days} days pass" : $"let {Time.TotalMinutes} minutes pass";
 }
 
 internal sealed record Deploy(Build Build) : Operation
 {
     public override Task ApplyAsync(Trial trial)
     {
-        trial.Installation.Build = Build;
+        var before = trial.Installation.Build;
+        trial.Installation.Build = Build with { CallersDefaultToEuro = before.CallersDefaultToEuro, Memo = before.Memo };
         return Task.CompletedTask;
     }
 
@@ -263,6 +264,7 @@ internal sealed record BackUp : Operation
     {
         await trial.Installation.BackUpAsync();
         trial.Oracle.BackedUp();
+        trial.Books.BackedUp();
     }
 
     public override string ToString() => "back up";
@@ -278,13 +280,15 @@ internal sealed record Restore(bool WithFile) : Operation
         if (!trial.Oracle.HasBackup)
             return;
         var installation = trial.Installation;
+        installation.Ledger.WasRestored = true;
         var file = WithFile ? RestoreFile.Parse((await DeskOf(installation.Operator).SaveAsync(since: null, Token)).ToJson()) : null;
         trial.Oracle.Restored(WithFile);
+        trial.Books.Restored(WithFile);
         await installation.RestoreAsync(services => DeskOf(services).BeginAsync(file, Viewer, Token));
 
         // An effect in doubt would keep its run from being erased again.
         await trial.ResolveDoubtsOfEndedRunsAsync();
-        await DeskOf(installation.Operator).FinishAsync(file, acceptsRepeats: true, TimeSpan.FromSeconds(20), Viewer, Token);
+        await Remedies.FinishAsync(DeskOf(installation.Operator), file, Viewer, trial.Books.NamedAsync, Token);
     }
 
     public override string ToString() => $"restore the backup {(WithFile ? "with" : "without")} the file of `restore save`";

@@ -109,7 +109,9 @@ internal sealed partial class Oracle
     /// <summary>A turn that acts and completes needs two model calls, and <see cref="Send.FewTokens"/> allow at most one.</summary>
     private void CheckBudgets(View view)
     {
-        foreach (var conversation in view.Turns.GroupBy(turn => turn.Channel))
+        foreach (
+            var conversation in view.Turns.Where(turn => !IsRejectedAfterRestore(RequestOf(turn.Request))).GroupBy(turn => turn.Channel)
+        )
         {
             var turns = conversation.Select(turn => (turn.Status, Receipt: ReceiptOf(turn))).ToList();
             if (!turns.Exists(turn => turn.Receipt.Tokens == Send.FewTokens))

@@ -99,10 +99,16 @@ internal sealed partial class Oracle
             && view.Runs.GetValueOrDefault(earlier.RunId)?.DeadlineAt is null;
         var isErased = IsErased(request.Id) || (perhapsErased.Contains(request.Id) && View.TurnOf(request) is null);
         var isDeleted = isForgotten && (memory.Receipts.ContainsKey(request) || deleted.Contains(request.Number) || HasLapsed(request.Id));
-        Require(rivals.Count > 0 || isErased || isDeleted, Law.ARepeatIsTheSameRequest, $"r{request.Number} is refused without a reason.");
+        Require(
+            rivals.Count > 0 || isErased || isDeleted || IsRejectedAfterRestore(request),
+            Law.ARepeatIsTheSameRequest,
+            $"r{request.Number} is refused without a reason."
+        );
         Saw(Outcome.OtherInputRefused, rivals.Count > 0);
         Saw(Outcome.OtherInputRefusedInRace, sent.Exists(one => rivals.Contains(one.Request)));
     }
+
+    private bool IsRejectedAfterRestore(Request request) => memory.EndedBadly.Contains(request) && !memory.Receipts.ContainsKey(request);
 
     private void CheckPrompt(Prompt prompt, View view)
     {
@@ -194,6 +200,13 @@ internal sealed partial class Oracle
         {
             RunInfo.Completed => true,
             RunInfo.Failed when run.Reason == ReasonCode.BudgetExceeded => receipt.MayLackTokens,
+            // The new defaults have strict checks, which refuse a badly trimmed history and an unused approval.
+            RunInfo.Failed when installation.Defaults != "0.5" && run.Reason == ReasonCode.ContractInvalid => run.Detail switch
+            {
+                { } detail when detail.Contains("a tool's result without its call", StringComparison.Ordinal) => !outside.Trims.IsEmpty,
+                { } detail when detail.Contains("an unused approval", StringComparison.Ordinal) => receipt.AnsweredTo is not null,
+                _ => false,
+            },
             RunInfo.Failed => request.Fate is Fate.FailsBeforePaying or Fate.FailsAfterPaying,
             RunInfo.Cancelled => receipt.IsCancelled || wasDeleted || wasRestored,
             RunInfo.Expired => run.DeadlineAt is { } deadline ? deadline <= installation.Now : wasRestored,

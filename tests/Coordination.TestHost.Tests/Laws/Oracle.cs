@@ -210,6 +210,7 @@ internal sealed partial class Oracle(Installation installation, string customer)
             ? restored.WithErased(memory.ErasedIds) with
             {
                 InRestoreFile = restored.InRestoreFile.Union(memory.InRestoreFile).Union(memory.Receipts.Keys),
+                EndedBadly = restored.EndedBadly.Union(memory.EndedBadly).Union(Receipts.Where(HasEndedBadly).Select(one => one.Request)),
             }
             : restored;
         (wasRestored, erasedBeforeRestore) = (true, memory.ErasedIds.Except(restored.ErasedIds));
@@ -217,6 +218,9 @@ internal sealed partial class Oracle(Installation installation, string customer)
         foreach (var call in outside.Calls.Skip(calls))
             call.IsLost = true;
     }
+
+    private bool HasEndedBadly(Receipt receipt) =>
+        View.Runs.GetValueOrDefault(receipt.RunId) is { IsTerminal: true, Status: not "completed" };
 
     /// <summary>Describes the runs whose status differs from the last view.</summary>
     public IEnumerable<string> ChangesIn(View view) =>
@@ -273,14 +277,17 @@ internal sealed partial class Oracle(Installation installation, string customer)
         ImmutableHashSet<Request> InRestoreFile
     )
     {
+        /// <summary>The requests that had ended without completing when a restore's file was saved. A host may reject one that the backup lacks.</summary>
+        public ImmutableHashSet<Request> EndedBadly { get; init; } = [];
+
         public Memory WithErased(IEnumerable<int> ids)
         {
             var erased = ids.ToHashSet();
-            return new(
-                Receipts.RemoveRange(Receipts.Keys.Where(request => erased.Contains(request.Id))),
-                ErasedIds.Union(erased),
-                InRestoreFile
-            );
+            return this with
+            {
+                Receipts = Receipts.RemoveRange(Receipts.Keys.Where(request => erased.Contains(request.Id))),
+                ErasedIds = ErasedIds.Union(erased),
+            };
         }
     }
 }

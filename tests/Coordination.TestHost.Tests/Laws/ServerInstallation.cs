@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Coordination.Client;
 using Coordination.Operations;
 using Coordination.Persistence;
 using Coordination.Store;
@@ -14,7 +15,7 @@ namespace Coordination.TestHost.Tests.Laws;
 internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker, Uri teamBroker, string database) : Installation
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private static readonly string[] AgentTypes = [.. Enum.GetValues<Channel>().Select(Agents.TypeOf)];
+    private static readonly string[] AgentTypes = [.. Enum.GetValues<Channel>().Select(Agents.TypeOf), .. PayoutAgents.Types];
 
     private readonly string password = Guid.NewGuid().ToString("N");
     private string current = database;
@@ -37,7 +38,14 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
     {
         var (postgres, rabbit) = (await TestServers.Postgres(Token), await TestServers.Rabbit(Token));
         var broker = await rabbit.NewVirtualHostAsync(Token);
-        var rights = TeamUser.Of(new Team { Name = "laws", Agents = AgentTypes });
+        var rights = TeamUser.Of(
+            new Team
+            {
+                Name = "laws",
+                Agents = AgentTypes,
+                Voters = PayoutAgents.Voters,
+            }
+        );
         var user = await rabbit.NewUserAsync(broker, rights.Login, rights.Configure, rights.Write, rights.Read, Token);
         var installation = new ServerInstallation(postgres, broker, user, await postgres.NewInstallationAsync(Token));
         await installation.InstallAsync();
@@ -58,6 +66,9 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
     }
 
     public override Task PassAsync(TimeSpan time) => Task.CompletedTask;
+
+    /// <summary>A cache of that age is the only signal.</summary>
+    public override Task RefreshLimitsAsync() => Task.Delay(AdmissionGate.Fresh, Token);
 
     public override async Task<DbConnection> ConnectAsync() => await OpenAsync(TeamDatabase);
 
@@ -131,7 +142,12 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
         await using var office = OpenOffice();
         await office.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: Token);
         await using var source = NpgsqlDataSource.Create(current);
-        var team = new Team { Name = Team.NameOf(Login), Agents = AgentTypes };
+        var team = new Team
+        {
+            Name = Team.NameOf(Login),
+            Agents = AgentTypes,
+            Voters = PayoutAgents.Voters,
+        };
         var script = TeamRole.Put(team, new NpgsqlConnectionStringBuilder(current).Database!, new RolePassword(password, plain: false));
         await new TeamService(source, office.GetRequiredService<TeamStore>()).ApplyAsync(script, Token);
     }
@@ -144,7 +160,8 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
                 coordination
                     .UseRabbitMq(hostBroker.AbsoluteUri)
                     .UsePostgres(current)
-                    .AddRuns(options => options.LookAfter = TimeSpan.FromSeconds(1))
+                    .AddConsensus(PayoutAgents.AddPolicy)
+                    .AddRuns(options => (options.LookAfter, options.LockDelay) = (TimeSpan.FromSeconds(1), TimeSpan.Zero))
             );
             AddOperator(services);
         });
@@ -160,6 +177,7 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
                 (workers.ShutdownGrace, workers.PollInterval) = (TimeSpan.Zero, TimeSpan.FromMilliseconds(200))
             );
             Agents.AddTo(services.AddRunClient(), this);
+            PayoutAgents.AddTo(services, this);
         });
 
     private async Task StopAllAsync()

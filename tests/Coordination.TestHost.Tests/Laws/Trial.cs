@@ -20,8 +20,9 @@ internal sealed class Trial
     private Trial(History history, Installation installation)
     {
         (History, Installation) = (history, installation);
-        (installation.Outside, installation.Build) = (new Outside(), new Build());
+        (installation.Outside, installation.Ledger, installation.Build) = (new Outside(), new Ledger(), new Build());
         Oracle = new Oracle(installation, Customer);
+        Books = new Books(installation, Oracle, $"payee{history.Seed}y");
     }
 
     public History History { get; }
@@ -29,6 +30,7 @@ internal sealed class Trial
     public Installation Installation { get; }
 
     public Oracle Oracle { get; }
+    public Books Books { get; }
 
     /// <summary>The conversations' key and the label's value. It is part of every id and input too.</summary>
     public string Customer => $"customer{History.Seed}x";
@@ -182,7 +184,15 @@ internal sealed class Trial
 
     public Task<View> ReadAsync() => View.ReadAsync(Installation.Runs, Installation.Operator, Customer, Oracle.RunIds, Token);
 
-    public Task SettleAsync(CancellationToken token) => Installation.SettleAsync(async () => Oracle.IsSettled(await ReadAsync()), token);
+    public Task SettleAsync(CancellationToken token) =>
+        Installation.SettleAsync(
+            async () =>
+            {
+                await Books.ReadAsync();
+                return Books.IsSettled && Oracle.IsSettled(await ReadAsync());
+            },
+            token
+        );
 
     /// <summary>Waits until the product has settled, and checks the laws.</summary>
     /// <exception cref="Laws.Violation">A law is broken.</exception>
@@ -207,6 +217,8 @@ internal sealed class Trial
         foreach (var change in Oracle.ChangesIn(view))
             Tell(change);
         Oracle.Check(view, Oracle.ErasedMarkers is [_, ..] markers ? await Installation.FindAsync(markers) : []);
+        await Books.ReadAsync();
+        Books.Check();
     }
 
     private async Task SendAsync(HttpApi api, Request request)

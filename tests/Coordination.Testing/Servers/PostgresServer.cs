@@ -69,8 +69,9 @@ public sealed class PostgresServer : IAsyncDisposable
         };
         if (shared)
         {
-            // Pools that shrink soon: hundreds of databases share one server's connections.
-            settings.ConnectionIdleLifetime = 5;
+            // Pools shrink soon, because hundreds of databases share one server's connections. Most tests end before
+            // that, because a new connection must plan every statement again.
+            settings.ConnectionIdleLifetime = 15;
             settings.ConnectionPruningInterval = 2;
         }
         return settings.ConnectionString;

@@ -33,8 +33,8 @@ public abstract partial class VoterContract
         node.Script.Vote = (_, _, _) => throw new InvalidOperationException(Secret);
         (await AbstentionAsync(node, Request())).Rationale!.ShouldMatch("^could not vote: NON_RETRYABLE \\(incident [0-9a-f]{32}\\)$");
 
-        node.Script.Vote = (_, _, _) => throw new TransientFailure(Secret, ReasonCode.RateLimited);
-        (await AbstentionAsync(node, Request())).Rationale!.ShouldStartWith("could not vote: RATE_LIMITED (incident ");
+        node.Script.Vote = (_, _, _) => throw new PermanentFailure(Secret, ReasonCode.QualityRejected);
+        (await AbstentionAsync(node, Request())).Rationale!.ShouldStartWith("could not vote: QUALITY_REJECTED (incident ");
     }
 
     [Fact, Trait("req", "VOTE-11")]
@@ -72,6 +72,7 @@ public abstract partial class VoterContract
                 [
                     () => null,
                     () => VoteAnswer.For(""),
+                    () => VoteAnswer.For("Refund"),
                     () => VoteAnswer.For(new string('x', 101)),
                     () => VoteAnswer.For("refund", double.NaN),
                     () => VoteAnswer.For("refund", 1.01),
@@ -98,14 +99,14 @@ public abstract partial class VoterContract
     }
 
     [Fact, Trait("req", "VOTE-11")]
-    public async Task A_choice_that_is_no_option_travels_for_the_ballot_to_record()
+    public async Task A_long_rationale_is_cut()
     {
         var node = await NodeAsync("a");
-        node.Script.Vote = (_, _, _) => Task.FromResult<VoteAnswer?>(VoteAnswer.For("maybe", rationale: new string('r', 3_000)));
+        node.Script.Vote = (_, _, _) => Task.FromResult<VoteAnswer?>(VoteAnswer.For("refund", rationale: new string('r', 3_000)));
         var request = Request();
         await node.DeliverAsync(VoteCommand.From(request));
         var vote = await VoteOfAsync(node, request);
-        (vote.Choice, vote.Rationale!.Length).ShouldBe(("maybe", 2_000));
+        (vote.Choice, vote.Rationale!.Length).ShouldBe(("refund", 2_000));
     }
 
     [Fact, Trait("req", "VOTE-11")]
@@ -136,7 +137,7 @@ public abstract partial class VoterContract
             await Should.ThrowAsync<EffectFailure>(ReadAsync(context));
             return VoteAnswer.Abstain("no ledger, no opinion");
         };
-        (await AbstentionAsync(node, Request())).Rationale.ShouldBe("no ledger, no opinion");
+        (await AbstentionAsync(node, Request())).Rationale.ShouldBe("could not vote: NON_RETRYABLE. no ledger, no opinion");
     }
 
     [Fact]
@@ -214,7 +215,7 @@ public abstract partial class VoterContract
             context.Missing($"a model that says {Secret}");
             return VoteAnswer.For(Secret, 0.98765, "because-why", ["ledger-9"]).WithVeto("veto-why", "ledger-9");
         };
-        var request = Request();
+        var request = Request() with { Options = [new BallotOption { Name = Secret }, new BallotOption { Name = "reject" }] };
         await node.DeliverAsync(VoteCommand.From(request));
         (await VoteOfAsync(node, request)).Choice.ShouldBe(Secret);
 

@@ -6,6 +6,7 @@ Declare agents with `agent`, and execute them with `serve`. The module `coordina
 from ._serve import serve
 from ._version import __version__
 from .agents import Agent, AgentOptions, agent
+from .ambient import current_context, model, tool
 from .backends import Backend
 from .context import BudgetLeft, Context, Message
 from .contracts import Contract, Model, contract
@@ -48,5 +49,8 @@ __all__ = [
     "__version__",
     "agent",
     "contract",
+    "current_context",
+    "model",
     "serve",
+    "tool",
 ]

@@ -1,13 +1,20 @@
 """Writes the requests for effects and reads."""
 
+import logging
+import time
 from collections.abc import Awaitable, Callable
 from inspect import isawaitable
 from typing import Any, get_args
 
+from . import _results, _values
 from ._json import Json, JsonObject, dump, members, milliseconds
 from ._recorded import dump_for_reader
-from ._scope import Function, mistake
+from ._scope import Function, current_scope, mistake
+from ._unrecorded import AgentState
 from .effects import EffectClass, EffectOptions, Happened, Probe
+
+_BLOCKING_SECONDS = 1
+_log = logging.getLogger("coordination")
 
 
 def tool_members(name: str, effect_class: EffectClass, options: EffectOptions) -> JsonObject:
@@ -20,6 +27,8 @@ def tool_members(name: str, effect_class: EffectClass, options: EffectOptions) -
         raise TypeError(f"The scope is a list of the arguments' names: write scope=[{scope!r}].")
     return {"name": name, "class": effect_class} | members(
         scope=dump(scope),
+        key=None if options.get("key") is None else str(options["key"]),
+        once=options.get("once"),
         major=options.get("major"),
         mostCalls=options.get("most_calls"),
         timeoutMs=milliseconds(options.get("timeout")),
@@ -34,35 +43,52 @@ def tool_members(name: str, effect_class: EffectClass, options: EffectOptions) -
     )
 
 
-def arguments(args: object) -> JsonObject | None:
+def arguments(args: object) -> JsonObject:
+    """Return the request's members. Its identity omits default values, so that a new optional field changes nothing."""
+    if not current_scope().has_new_defaults:
+        return {"args": _as_object(dump(args))}
+    whole, identity = _values.with_sorted_sets(args), _values.with_sorted_sets(args, exclude_defaults=True)
+    return {"args": _as_object(whole)} | ({} if identity == whole else {"identity": _as_object(identity)})
+
+
+def stable(value: object, write: Callable[[object], Json] = dump_for_reader) -> Json:
+    """Write a value by which a replay recognizes its request."""
+    written = write(value)
+    return _values.with_sorted_sets(value) if current_scope().has_new_defaults else written
+
+
+def _as_object(written: Json) -> Json:
     """The journal takes an object, so any other value becomes its member `value`."""
-    written = dump(args)
     return written if written is None or isinstance(written, dict) else {"value": written}
 
 
-def require_function(function: object) -> None:
+def calling(name: str, function: Callable[..., object], kind: Any, *, takes_key: bool) -> Function:
+    """A function that is synchronous may have acted, so its result counts."""
     if not callable(function):
         raise mistake("An effect or a read takes a function, not the result of a call. Use a lambda.")
-
-
-def calling(function: Callable[[str], Awaitable[object]]) -> Function:
-    """A function that is synchronous may have acted, so its result counts."""
-    require_function(function)
+    current_scope().unrecorded.check_closure(name, function)
 
     async def call(message: JsonObject) -> Json:
-        result: object = function(message.get("key") or "")
+        started = time.monotonic()
+        result = function(message.get("key") or "") if takes_key else function()
+        if (seconds := time.monotonic() - started) > _BLOCKING_SECONDS:
+            _log.warning(
+                "The function of %r has blocked all other steps for %.0f s. Call it with asyncio.to_thread.",
+                name,
+                seconds,
+            )
         while isawaitable(result):
             result = await result
-        return dump_for_reader(result)
+        return _results.written(result, kind)
 
-    return call
+    return _results.watching(name, AgentState(function), call)
 
 
-def probing(probe: Callable[[str], Awaitable[Happened[Any] | Probe]]) -> Function:
+def probing(probe: Callable[[str], Awaitable[Happened[Any] | Probe]], kind: Any) -> Function:
     async def call(message: JsonObject) -> Json:
         answer = await probe(message["key"])
         if isinstance(answer, Happened):
-            return {"outcome": "happened", "result": dump_for_reader(answer.result)}
+            return {"outcome": "happened", "result": _results.written(answer.result, kind)}
         if isinstance(answer, Probe):
             return {"outcome": answer.value}
         raise TypeError("A probe must return Happened(result), Probe.DID_NOT_HAPPEN or Probe.UNKNOWN.")

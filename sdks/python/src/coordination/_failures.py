@@ -10,7 +10,9 @@ from uuid import UUID
 
 from pydantic import ValidationError
 
+from . import _thrown
 from ._json import JsonObject, dump, encode, load, members, milliseconds
+from ._values import Unrecordable
 from .errors import ChildRunFailure, EffectFailure, Failure, InvalidRequest, PermanentFailure, TransientFailure
 
 _MOST_CHARACTERS = 32_000
@@ -59,7 +61,25 @@ def from_wire(wire: JsonObject) -> Failure:
         case _:
             failure = Failure(message, code)
     failure.ref = wire.get("ref")
+    if isinstance(failure, EffectFailure) and wire.get("thrown"):
+        return _thrown.restore(wire["thrown"], failure)
     return failure
+
+
+def number_of(failure: Failure) -> int | None:
+    """Return the number of a delivered failure. The attribute `ref` of a restored exception may be its own."""
+    return failure._ref if isinstance(failure, _thrown.Restored) else failure.ref
+
+
+def call_facts(error: BaseException, kind: str, sent: list[str], *, records_errors: bool) -> JsonObject:
+    """Return what else the gateway must know of a failed function: its other requests, and its exception."""
+    # Without a connection, the failed request has sent nothing. A status without a request is from an unseen client.
+    others = sent if kind == "connect" else sent[:-1] if kind == "status" and sent else None
+    is_own = not (isinstance(error, Failure) and number_of(error))
+    return members(
+        otherRequests=None if others is None else sorted(set(others)),
+        thrown=_thrown.describe(error) if records_errors and is_own else None,
+    )
 
 
 def to_wire(error: BaseException) -> JsonObject:
@@ -91,20 +111,28 @@ def _own_facts(error: BaseException) -> JsonObject:
             return {"kind": "input"}
     for cause in _causes(error):
         match cause:
-            case Failure(ref=int(ref)):
+            case Failure() if ref := number_of(cause):
                 return {"ref": ref}
             case PermanentFailure():
-                return members(kind="permanent", message=_writable(cause.message), code=cause.code)
+                return {"kind": "permanent"} | _declaration(cause)
             case TransientFailure():
-                wait = milliseconds(cause.retry_after)
-                return members(kind="transient", message=_writable(cause.message), code=cause.code, retryAfterMs=wait)
+                wait = milliseconds(getattr(cause, "retry_after", None))
+                return members(kind="transient", retryAfterMs=wait) | _declaration(cause)
             case BaseExceptionGroup():
                 return next(filter(None, map(_own_facts, cause.exceptions)), {})
     return {}
 
 
+def _declaration(failure: Failure) -> JsonObject:
+    """A subclass may have a code of its own, such as a bank's number, or may not call its base's constructor."""
+    message, code = getattr(failure, "message", failure), getattr(failure, "code", None)
+    return members(message=_writable(str(message)), code=code if isinstance(code, str) else None)
+
+
 def _value_facts(error: BaseException) -> JsonObject:
     """Explain a value that the SDK could not convert. The message reaches the run, so it does not quote the value."""
+    if isinstance(error, Unrecordable):
+        return {"kind": "value", "message": _writable(str(error))}
     codes = {frame.f_code for frame, _ in traceback.walk_tb(error.__traceback__)}
     if isinstance(error, ValidationError) and load.__code__ in codes:
         faults = "; ".join(f"/{'/'.join(map(str, one['loc']))}: {one['type']}" for one in error.errors()[:10])

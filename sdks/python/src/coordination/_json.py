@@ -6,7 +6,7 @@ from datetime import timedelta
 from functools import lru_cache
 from typing import Any, Literal, TypeAlias, get_type_hints
 
-from pydantic import ConfigDict, TypeAdapter
+from pydantic import ConfigDict, TypeAdapter, ValidationError
 
 Json: TypeAlias = Any
 JsonObject: TypeAlias = dict[str, Any]
@@ -22,8 +22,10 @@ def adapter(kind: Any) -> TypeAdapter[Any]:
     return _ANY if kind is Any else TypeAdapter(kind)
 
 
-def dump(value: object, kind: Any = Any) -> Json:
-    return adapter(kind).dump_python(value, mode="json", by_alias=True)
+def dump(
+    value: object, kind: Any = Any, *, mode: Literal["json", "python"] = "json", exclude_defaults: bool = False
+) -> Json:
+    return adapter(kind).dump_python(value, mode=mode, by_alias=True, exclude_defaults=exclude_defaults)
 
 
 def load(value: Json, kind: Any) -> Any:
@@ -53,6 +55,11 @@ def reading_schemas(kind: Any) -> list[JsonObject] | None:
 def encode(value: Json) -> bytes:
     """Write one line of JSON. NaN and lone surrogates raise `ValueError`."""
     return json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
+
+
+def faults(error: ValidationError) -> str:
+    """Name the places and the rules, but no value, because the message reaches logs and callers."""
+    return "; ".join(f"/{'/'.join(map(str, fault['loc']))}: {fault['msg']}" for fault in error.errors()[:10])
 
 
 def members(**values: Json) -> JsonObject:

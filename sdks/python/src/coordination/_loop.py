@@ -56,7 +56,8 @@ class ActivationLoop(asyncio.SelectorEventLoop):
 
     def run_in_executor(self, executor: Any, func: Callable[[*Args], T], *args: *Args) -> asyncio.Future[T]:
         scope = _scope_of(None)
-        if scope is None:
+        # A call's result is recorded, so only a step needs the same order of jobs in each execution.
+        if not (scope and scope.is_step):
             return super().run_in_executor(executor, func, *args)
         submit = super().run_in_executor
         return scope.activity.in_order(Context().run(lambda: submit(executor, func, *args)))

@@ -4,13 +4,14 @@ import asyncio
 import json
 from collections import deque
 from collections.abc import AsyncIterator
-from functools import cache
+from functools import cache, partial
 from importlib import import_module
 from typing import Any, Literal, TypeAlias
 
 from ._json import JsonObject
-from ._scope import SCOPE, current_scope
-from .errors import CoordinationError, Failure, InvalidRequest
+from ._scope import SCOPE, current_scope, mistake
+from ._tools import WRAPPED
+from .errors import Failure, InvalidRequest
 
 ModelClient: TypeAlias = Literal["openai", "anthropic", "langchain_openai"]
 
@@ -18,15 +19,16 @@ _FORMATS = {"/chat/completions": "chat", "/responses": "responses", "/v1/message
 _HEADERS = ("anthropic-beta", "anthropic-version", "openai-beta")
 
 
-def client_options(backend: str, client: ModelClient) -> dict[str, Any]:
+def client_options(backend: str, client: ModelClient | None) -> dict[str, Any]:
     """The gateway has the key, and it retries and limits each call."""
+    client = client or ("anthropic" if backend == "anthropic" else "openai")
     if client not in ("openai", "anthropic", "langchain_openai"):
         raise ValueError(f"The client must be 'openai', 'anthropic' or 'langchain_openai', not {client!r}.")
     http = _http_library("anthropic" if client == "anthropic" else "openai")
     options = {"api_key": "unused", "base_url": "http://gateway.invalid", "max_retries": 0, "timeout": None}
     asynchronous = http.AsyncClient(transport=_Transport(backend, http), trust_env=False)
     if client == "langchain_openai":
-        blocking = http.Client(transport=http.MockTransport(_refuse_blocking), trust_env=False)
+        blocking = http.Client(transport=http.MockTransport(partial(_refuse_blocking, http)), trust_env=False)
         return options | {"http_async_client": asynchronous, "http_client": blocking}
     return options | {"http_client": asynchronous}
 
@@ -38,8 +40,9 @@ def _http_library(client: str) -> Any:
     return import_module(next(base for base in bases if base.__name__ == "AsyncClient").__module__.partition(".")[0])
 
 
-def _refuse_blocking(request: object) -> Any:
-    raise CoordinationError("A model call must be awaited. Use `ainvoke` or `astream`.")
+def _refuse_blocking(http: Any, request: object) -> Any:
+    problem = "A model call must be awaited. Make the node an `async def`, and use `ainvoke` or `astream`."
+    return _types_for(http)[1](mistake(problem))
 
 
 class _Call:
@@ -103,7 +106,8 @@ class _Transport:
                 )
             body = (await request.aread()).decode()
             headers = {name: request.headers[name] for name in _HEADERS if name in request.headers}
-            call = call_type({"backend": self._backend, "format": wire_format, "body": body, "headers": headers})
+            wire = {"backend": self._backend, "format": wire_format, "body": body, "headers": headers}
+            call = call_type(wire | {"wrappedTools": sorted(WRAPPED) or None})
             await call.begin()
         except Failure as failure:
             return failed_type(failure)
@@ -130,8 +134,8 @@ def _types_for(http: Any) -> tuple[type[_Call], Any]:
     class Failed(http.Response):  # type: ignore[misc]
         """Raises the failure when the client checks the status. It would wrap one that the transport raises."""
 
-        def __init__(self, failure: Failure) -> None:
-            super().__init__(400, json={"error": {"message": failure.message, "code": failure.code}})
+        def __init__(self, failure: Exception) -> None:
+            super().__init__(400, json={"error": {"message": str(failure), "code": getattr(failure, "code", None)}})
             self._failure = failure
 
         @property

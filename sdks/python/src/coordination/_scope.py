@@ -2,14 +2,16 @@
 
 import asyncio
 import threading
-from collections.abc import Awaitable, Callable, Coroutine, Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from contextvars import Context, ContextVar, copy_context
 from dataclasses import dataclass, field
 from typing import Any, TypeAlias
 
-from . import _failures
+from . import _defaults, _failures
 from ._activation import Activity
 from ._json import Json, JsonObject, encode
+from ._unrecorded import UnrecordedWork
+from ._values import Unrecordable
 from .errors import CoordinationError, PermanentFailure
 
 Function: TypeAlias = Callable[[JsonObject], Awaitable[Json]]
@@ -26,6 +28,14 @@ TIME_LIMITS: ContextVar[tuple[asyncio.TimerHandle, ...]] = ContextVar("coordinat
 
 _MOST_REQUEST_BYTES = 48 * 1024 * 1024
 _NULLABLE = {"value", "args", "input", "payload"}
+_PLACES = {
+    "effect": "an effect's arguments",
+    "read": "a read's arguments",
+    "child": "a child run's input",
+    "send": "a message",
+    "ask": "a question",
+    "return": "the output",
+}
 
 
 def current_scope() -> "Scope":
@@ -68,6 +78,14 @@ def _is_forgotten(task: asyncio.Task[Any] | None) -> bool:
     return not (task.is_awaited or task.done()) or _is_forgotten(task.parent)
 
 
+async def _without_exit(code: Callable[[], Awaitable[Json]]) -> Json:
+    """A task passes `SystemExit` on to the event loop, which would end all other steps."""
+    try:
+        return await code()
+    except SystemExit as error:
+        raise RuntimeError(f"The code has called sys.exit({error.code!r}).") from error
+
+
 @dataclass(frozen=True, slots=True)
 class Pending:
     """A request whose result has not been delivered."""
@@ -79,6 +97,8 @@ class Pending:
     on_part: Callable[[JsonObject], None] | None
     advances: bool
     task: asyncio.Task[Any] | None = field(default_factory=asyncio.current_task)
+    context: Context = field(default_factory=copy_context)
+    """The caller's context variables, with which the functions run."""
 
     async def result(self) -> Json:
         try:
@@ -107,6 +127,12 @@ class Scope:
         self.unawaited: dict[object, str] = {}
         self.streams: set[int] = set()
         self.closed = False
+        self.is_replaying = bool(self.is_step and start.get("isReplay"))
+        self.is_suspended = False
+        self.unrecorded = UnrecordedWork()
+        self.sent: list[str] = []
+        """The method of each HTTP request that a call's function has sent, and OTHER for each other connection."""
+        self.channels: set[int] = set()
         self._write = write
         self._batch: list[bytes] = []
         self._last_id = 0
@@ -117,12 +143,19 @@ class Scope:
     def is_step(self) -> bool:
         return bool(self.start["scope"] == self.number)
 
-    def run(self, code: Coroutine[Any, Any, Json]) -> None:
-        """Start the scope's code in a fresh context, as its first activation."""
-        context = Context()
+    @property
+    def has_new_defaults(self) -> bool:
+        """Whether the step began under the defaults of release 0.6, or later ones."""
+        return bool(self.start.get("defaults", _defaults.ORIGINAL) != _defaults.ORIGINAL)
+
+    def run(self, code: Callable[[], Awaitable[Json]], inherited: Context | None = None) -> None:
+        """Start the scope's code as its first activation. It inherits context variables, except the SDK's own."""
+        context = Context() if inherited is None else inherited.copy()
         context.run(SCOPE.set, self)
+        context.run(AFTER.set, 0)
+        context.run(TIME_LIMITS.set, ())
         self._in_activation = True
-        self._main = asyncio.get_running_loop().create_task(code, context=context)
+        self._main = asyncio.get_running_loop().create_task(_without_exit(code), context=context)
         self._main.add_done_callback(self._return, context=context)
 
     def notify(self, op: str, /, **members: Json) -> int:
@@ -164,6 +197,7 @@ class Scope:
     def deliver(self, message: JsonObject) -> None:
         """Open an activation with the result of one request."""
         self._in_activation = True
+        self.is_replaying = bool(message.get("isReplay"))
         self.activity.mark()
         pending = self.pending.pop(message["request"], None)
         if pending is None or pending.future.done():
@@ -173,7 +207,17 @@ class Scope:
         elif error["kind"] == "cancelled":
             pending.future.cancel()
         else:
-            pending.future.set_exception(_failures.from_wire(error))
+            try:
+                pending.future.set_exception(_failures.from_wire(error))
+            except Unrecordable as refusal:
+                self.fail(refusal)
+
+    def fail(self, error: BaseException) -> None:
+        """End the scope with this error, whatever its code does next."""
+        wire = _failures.to_wire(error)
+        if not self.is_step:
+            wire |= _failures.call_facts(error, wire["kind"], self.sent, records_errors=self.has_new_defaults)
+        self.notify("return", error=wire)
 
     def abort(self) -> None:
         if self._main is not None:
@@ -189,6 +233,13 @@ class Scope:
             self.pending.popitem()[1].future.cancel()
 
     def _post(self, op: str, members: JsonObject) -> int:
+        if self.unrecorded.has_ids and op in _PLACES and "error" not in members:
+            self.unrecorded.check_ids(encode(members), _PLACES[op])
+        while self.unrecorded.untold:
+            self._append("unrecorded", self.unrecorded.untold.popleft())
+        return self._append(op, members)
+
+    def _append(self, op: str, members: JsonObject) -> int:
         request = {name: value for name, value in members.items() if value is not None or name in _NULLABLE}
         # Encoding now raises in the caller, and keeps later changes of the arguments out of the request.
         line = encode({"op": op, **request, "id": self._last_id + 1, "after": AFTER.get()})
@@ -215,7 +266,10 @@ class Scope:
                 )
             self.notify("return", value=value)
         except BaseException as error:
-            self.notify("return", error=_failures.to_wire(error))
+            if isinstance(error, Unrecordable) and error.is_result and not self.is_step:
+                self.notify("return", value=None, unrecordable=str(error))
+            else:
+                self.fail(error)
 
     def _flush(self) -> None:
         if not self.closed and (self._batch or self._in_activation):

@@ -1,28 +1,59 @@
 """Wraps a function as a tool whose calls are effects, for any agent framework."""
 
+import asyncio
+import contextlib
 import functools
 import inspect
 import logging
-from collections.abc import Awaitable, Callable, Coroutine
-from typing import Any, TypeAlias
+from collections.abc import Callable, Coroutine
+from typing import Any, TypeAlias, get_args, get_origin, get_type_hints
 
-from ._json import Json, JsonObject, dump
+from . import _effects, _results, _values
+from ._json import Duration, Json, JsonObject, dump, members, milliseconds
 from ._scope import current_scope, mistake
+from ._unrecorded import AgentState
+from .effects import EffectClass, EffectOptions
 
 Approval: TypeAlias = bool | Callable[..., bool]
 
 _KEY = "idempotency_key"
+_INJECTED = {
+    ("agents", "RunContextWrapper"),
+    ("langchain_core", "RunnableConfig"),
+    ("langgraph", "ToolRuntime"),
+}
+"""The types of the arguments that a framework adds, by package and name."""
+
 _log = logging.getLogger("coordination")
 
 
-def wrap(
-    function: Callable[..., Awaitable[object]], tool: JsonObject, approval: Approval, terms: JsonObject
+WRAPPED: set[str] = set()
+"""The names of the program's wrapped tools. A framework that answers a call of one has not run its function."""
+
+
+def declare(
+    function: Callable[..., object],
+    effect_class: EffectClass,
+    name: str | None,
+    approval: Approval,
+    assignee: str | None,
+    default: tuple[Duration, bool] | None,
+    options: EffectOptions,
+) -> Callable[..., Coroutine[Any, Any, Any]]:
+    terms = members(assignee=assignee, default=default and {"afterMs": milliseconds(default[0]), "answer": default[1]})
+    tool = _effects.tool_members(name or _unbound(function).__name__, effect_class, options)
+    WRAPPED.add(tool["name"])
+    return _wrap(function, tool, approval, terms)
+
+
+def _wrap(
+    function: Callable[..., object], tool: JsonObject, approval: Approval, terms: JsonObject
 ) -> Callable[..., Coroutine[Any, Any, Any]]:
     """Frameworks read the result's name, signature and docstring."""
-    if not inspect.iscoroutinefunction(function):
-        raise TypeError(f"The tool {tool['name']!r} must be an `async def`.")
-    own = inspect.signature(function)
-    offered = own.replace(parameters=[one for one in own.parameters.values() if one.name != _KEY])
+    own, original = inspect.signature(function), _unbound(function)
+    hidden = {_KEY, *(function.keywords if isinstance(function, functools.partial) else ())}
+    offered = own.replace(parameters=[one for one in own.parameters.values() if one.name not in hidden])
+    injected = _injected_parameters(original)
     if unknown := {path.split(".")[0] for path in tool.get("scope", ())} - offered.parameters.keys():
         raise mistake(
             f"The scope of the tool {tool['name']!r} names {min(unknown)!r}, which is none of its parameters."
@@ -33,8 +64,9 @@ def wrap(
             "Add it and pass it to the target, or choose another effect class."
         )
     is_needed = _predicate(approval, offered, tool["name"])
+    state = AgentState(original)
 
-    @functools.wraps(function)
+    @functools.wraps(original)
     async def invoke(*args: object, **kwargs: object) -> Any:
         bound = offered.bind(*args, **kwargs)
         bound.apply_defaults()
@@ -43,18 +75,68 @@ def wrap(
         async def call(message: JsonObject) -> Json:
             whole = own.bind_partial()
             whole.arguments.update(arguments | {_KEY: message.get("key")})
-            return dump(await function(*whole.args, **whole.kwargs))
+            result = await _call(function, whole)
+            return _results.written(result) if current_scope().has_new_defaults else dump(result)
 
-        request = {"tool": tool, "args": dump(arguments)}
+        # Release 0.5 recorded an injected argument that is JSON, and a stored step must replay with equal arguments.
+        recorded = {name: value for name, value in arguments.items() if name not in injected or _is_json(value)}
+        request = {"tool": tool, "args": _effects.stable(recorded, dump)}
         if approval is not False:
             request["approval"] = terms | {"needed": is_needed(arguments)}
-        result = await current_scope().open("tool", request, functions={"call": call}).result()
-        return result["text"] if "text" in result else result.get("value")
+        scope, functions = current_scope(), {"call": _results.watching(tool["name"], state, call)}
+        result = await scope.open("tool", request, functions=functions).result()
+        if "text" in result:
+            return result["text"]
+        with _results.after_effect():
+            return _values.restore(result.get("value")) if scope.has_new_defaults else result.get("value")
 
     invoke.__name__ = tool["name"]
-    invoke.__annotations__ = {name: kind for name, kind in function.__annotations__.items() if name != _KEY}
+    annotations = getattr(original, "__annotations__", {})
+    invoke.__annotations__ = {
+        name: annotations[name] for name in (*offered.parameters, "return") if name in annotations
+    }
     invoke.__signature__ = offered  # type: ignore[attr-defined]
     return invoke
+
+
+def _unbound(function: Callable[..., object]) -> Callable[..., object]:
+    """Return the function behind a `functools.partial`, which has no name, docstring or annotations of its own."""
+    return _unbound(function.func) if isinstance(function, functools.partial) else function
+
+
+async def _call(function: Callable[..., object], arguments: inspect.BoundArguments) -> object:
+    if inspect.iscoroutinefunction(function):
+        return await function(*arguments.args, **arguments.kwargs)
+    job = asyncio.ensure_future(asyncio.to_thread(function, *arguments.args, **arguments.kwargs))
+    # A thread cannot be cancelled, and the gateway must not repeat or probe the call while it may still act.
+    while not job.done():
+        with contextlib.suppress(asyncio.CancelledError):
+            await asyncio.wait([job])
+    result = job.result()
+    return await result if inspect.isawaitable(result) else result
+
+
+def _injected_parameters(function: Callable[..., object]) -> set[str]:
+    try:
+        hints = get_type_hints(function)
+    except (NameError, TypeError):
+        hints = getattr(function, "__annotations__", {})
+    return {name for name, hint in hints.items() if _is_injected(hint)}
+
+
+def _is_json(value: object) -> bool:
+    try:
+        dump(value)
+    except ValueError:
+        return False
+    return True
+
+
+def _is_injected(hint: object) -> bool:
+    kind = get_origin(hint) or hint
+    if type(None) in get_args(hint) and any(map(_is_injected, get_args(hint))):
+        return True
+    return any((base.__module__.partition(".")[0], base.__name__) in _INJECTED for base in getattr(kind, "__mro__", ()))
 
 
 def _predicate(approval: Approval, offered: inspect.Signature, tool: str) -> Callable[[dict[str, Any]], bool]:

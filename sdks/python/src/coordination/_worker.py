@@ -2,11 +2,12 @@
 
 import asyncio
 import json
+import logging
 import time
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from . import _defaults
+from . import _defaults, _hooks
 from ._command import HOW_TO_GET_THE_COMMAND
 from ._failures import NotStarted
 from ._json import Json, JsonObject, encode
@@ -17,7 +18,7 @@ from .agents import Agent
 from .backends import Backend
 from .errors import GatewayError
 
-PROTOCOL = 1
+PROTOCOL = 2
 
 _MOST_LINE_BYTES = 64 * 1024 * 1024
 _CONNECT_SECONDS = 30
@@ -47,12 +48,15 @@ class Worker:
         self._backends = list(backends)
         self._defaults = _defaults.choose(defaults)
         self._on_message = on_message
+        for agent in self._agents.values():
+            _check_input(agent, is_refused=self._defaults not in (None, _defaults.ORIGINAL))
         self._scopes: dict[int, Scope] = {}
 
     async def connect(self, address: str, token: str) -> None:
         """Announce the agents, and wait until the gateway has accepted them."""
         if not isinstance(asyncio.get_running_loop(), ActivationLoop):
             raise GatewayError("Agents need the SDK's event loop. Start them with serve().")
+        _hooks.install()
         hello = {
             "type": "hello",
             "protocol": PROTOCOL,
@@ -109,12 +113,13 @@ class Worker:
         scope = self._scopes.get(message.get("scope", -1))
         match message["type"]:
             case "start":
-                self._new_scope(message, message).run(self._agents[message["contract"]]._run(message))
+                self._new_scope(message, message).run(lambda: self._agents[message["contract"]]._run(message))
             case "call":
                 parent = self._scopes.get(message["of"])
                 pending = parent.pending.get(message["request"]) if parent else None
                 function = pending.functions.get(message["function"]) if pending else None
-                self._new_scope(message, parent.start if parent else {"scope": None}).run(_call(function, message))
+                called = self._new_scope(message, parent.start if parent else {"scope": None})
+                called.run(lambda: _call(function, message), pending.context if pending else None)
             case "deliver" if scope:
                 scope.deliver(message)
             case "part" if scope:
@@ -125,6 +130,7 @@ class Worker:
             case "end" if scope and scope.is_step and message["reason"] == "suspended":
                 # A suspension is not raised, because `gather` and `TaskGroup` would end at it. Until the tasks are
                 # cancelled, the gateway learns of every request that still follows work which it cannot see.
+                scope.is_suspended = True
                 asyncio.get_running_loop().call_later(_LATE_CALL_SECONDS, self._close_scope, scope)
             case "end" if scope:
                 self._close_scope(scope)
@@ -140,6 +146,18 @@ class Worker:
     def _close_scope(self, scope: Scope) -> None:
         self._scopes.pop(scope.number, None)
         scope.close()
+
+
+def _check_input(agent: Agent[Any, Any], *, is_refused: bool) -> None:
+    kind = agent._announcement().get("inputSchema", {}).get("type")
+    if kind in ("string", "number", "integer", "boolean", "array"):
+        problem = (
+            f"The input of {agent.contract.name} is of the JSON type {kind}, but every run's input is an object. "
+            "Make it a field of a Pydantic model or a dataclass."
+        )
+        if is_refused:
+            raise TypeError(problem)
+        logging.getLogger("coordination").warning(problem)
 
 
 async def _call(function: Function | None, message: JsonObject) -> Json:

@@ -7,8 +7,9 @@ from typing import Any, Generic, TypeAlias, TypedDict, TypeVar, Unpack, get_type
 
 from pydantic import ValidationError
 
+from . import _values
 from ._failures import InvalidInput
-from ._json import Duration, Json, JsonObject, adapter, dump, load, members, milliseconds, schema_of
+from ._json import Duration, Json, JsonObject, adapter, dump, faults, load, members, milliseconds, schema_of
 from ._recorded import dump_for_reader, load_recorded
 from .context import Context
 from .contracts import Contract
@@ -90,15 +91,18 @@ class Agent(Generic[In, Out]):
         try:
             value = load_recorded(start.get("input"), self.contract.input)
         except ValidationError as error:
-            raise InvalidInput(_faults(error)) from None
-        context = Context(start)
+            raise InvalidInput(faults(error)) from None
+        context = start["context"] = Context(start)
         match start["method"]:
             case "execute":
                 return self._written(await self.function(value, context))
             case "compensate" if self._compensation:
                 await self._compensation(value, load(start.get("output"), self.contract.output), context)
             case "cleanUp" if self._clean_up:
-                await self._clean_up(value, load(start.get("effects") or [], list[PastEffect]), context)
+                effects = load(start.get("effects") or [], list[PastEffect])
+                for effect in effects:
+                    effect.result = _values.restore(effect.result)
+                await self._clean_up(value, effects, context)
             case method:
                 raise PermanentFailure(f"The agent {self.contract.name} has no function for {method}.")
         return None
@@ -108,7 +112,7 @@ class Agent(Generic[In, Out]):
         try:
             return dump_for_reader(adapter(kind).validate_python(output), kind)
         except ValidationError as error:
-            message = f"The output of {self.contract.name} does not fit its type: {_faults(error)}"
+            message = f"The output of {self.contract.name} does not fit its type: {faults(error)}"
             raise PermanentFailure(message, "CONTRACT_INVALID") from None
 
 
@@ -141,8 +145,3 @@ def agent(
         return Agent(typed, function, options)
 
     return declare
-
-
-def _faults(error: ValidationError) -> str:
-    """Name the places and the rules, but no value, because the message reaches logs and callers."""
-    return "; ".join(f"/{'/'.join(map(str, fault['loc']))}: {fault['msg']}" for fault in error.errors()[:10])

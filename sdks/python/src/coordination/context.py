@@ -7,11 +7,13 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack, overload
 from uuid import UUID
 
-from . import _effects, _models, _timeout, _tools
+from . import _effects, _models, _results, _timeout, _tools
 from ._awaits import must_await
+from ._failures import number_of
 from ._json import Duration, JsonObject, dump, members, milliseconds, reading_schemas, return_type, schema_of
 from ._recorded import dump_for_reader, load_recorded
-from ._scope import AFTER, current_scope
+from ._scope import AFTER, SCOPE, current_scope
+from ._unrecorded import IS_ALLOWED
 from .contracts import Contract
 from .conversation import Conversation
 from .effects import EffectClass, EffectOptions, Happened, Probe
@@ -69,6 +71,16 @@ class Context:
         return self._conversation is not None
 
     @property
+    def is_replaying(self) -> bool:
+        """Whether an earlier execution has run this code already. Use it for logs, never to choose a call."""
+        return bool((scope := SCOPE.get()) and scope.is_replaying)
+
+    @property
+    def is_suspended(self) -> bool:
+        """Whether the step waits, so that a `CancelledError` ends only this execution."""
+        return bool((scope := SCOPE.get()) and scope.is_suspended)
+
+    @property
     def conversation(self) -> Conversation:
         """The history and the state of the conversation whose turn this step is."""
         if self._conversation is None:
@@ -87,11 +99,11 @@ class Context:
             backend: The NAME in the gateway's variables `COORDINATION_MODEL_NAME_URL` and `_KEY`, in lower case.
             client: The package that gets the options. The default is `anthropic` for that backend, or else `openai`.
         """
-        return _models.client_options(backend, client or ("anthropic" if backend == "anthropic" else "openai"))
+        return _models.client_options(backend, client)
 
     def tool(
         self,
-        function: Callable[..., Awaitable[object]],
+        function: Callable[..., object],
         effect_class: EffectClass = "irreversible",
         *,
         name: str | None = None,
@@ -102,12 +114,13 @@ class Context:
     ) -> Callable[..., Coroutine[Any, Any, Any]]:
         """Wrap a function for a framework, so that a model's calls of it are effects.
 
-        The wrapper returns the result as plain JSON, or a text for the model: about a rejection, a repeated call, or
-        a failure that the model can remedy. Other failures are raised.
+        The wrapper returns the result, or a text for the model: about a rejection, a repeated call, or a failure that
+        the model can remedy. Other failures are raised. Without the defaults 0.6, the result is plain JSON.
 
         Args:
-            function: An `async def` whose arguments are JSON or Pydantic values. The model does not see a parameter
-                named `idempotency_key`, which gets the effect's key.
+            function: Its arguments are JSON or Pydantic values, or a framework's run context. A plain `def` runs in a
+                thread. The model sees neither what a `functools.partial` binds, nor a parameter named
+                `idempotency_key`, which gets the effect's key.
             effect_class: Use `pure` for a lookup. Without the option `scope`, a step has one effect of any other tool.
             name: The name that the model sees. The default is the function's.
             approval: Whether a person must approve a call first, or a predicate with some of the function's parameters.
@@ -115,11 +128,7 @@ class Context:
             default: The time after which it gets an answer by itself, and that answer.
             options: See `EffectOptions`.
         """
-        terms = members(
-            assignee=assignee, default=default and {"afterMs": milliseconds(default[0]), "answer": default[1]}
-        )
-        declared = _effects.tool_members(name or function.__name__, effect_class, options)
-        return _tools.wrap(function, declared, approval, terms)
+        return _tools.declare(function, effect_class, name, approval, assignee, default, options)
 
     @overload
     async def effect(
@@ -127,7 +136,7 @@ class Context:
         name: str,
         effect_class: EffectClass,
         args: object,
-        function: Callable[[str], Awaitable[object]],
+        function: Callable[[str], object],
         *,
         returns: type[T],
         probe: Callable[[str], Awaitable[Happened[T] | Probe]] | None = None,
@@ -140,7 +149,7 @@ class Context:
         name: str,
         effect_class: EffectClass,
         args: object,
-        function: Callable[[str], Awaitable[object]],
+        function: Callable[[str], object],
         *,
         returns: object = None,
         probe: Callable[[str], Awaitable[Happened[Any] | Probe]] | None = None,
@@ -152,7 +161,7 @@ class Context:
         name: str,
         effect_class: EffectClass,
         args: object,
-        function: Callable[[str], Awaitable[object]],
+        function: Callable[[str], object],
         *,
         returns: object = None,
         probe: Callable[[str], Awaitable[Happened[Any] | Probe]] | None = None,
@@ -166,7 +175,8 @@ class Context:
             effect_class: Says whether the gateway may repeat a call whose outcome is unknown.
             args: Everything that the call depends on. A replay with other arguments is held.
             function: Makes the call. It gets the idempotency key.
-            returns: The result's type. The default is the function's return annotation, or else plain JSON.
+            returns: The type to which the result is converted. Under the defaults 0.6 it otherwise comes back as it
+                was returned. Without them, it has the function's return annotation, or else is plain JSON.
             probe: Asks the target whether the call with this key has happened.
             decision: Presents the decision of the step's ballot.
             options: See `EffectOptions`.
@@ -175,18 +185,22 @@ class Context:
             EffectFailure: The call has failed. An exception other than `PermanentFailure`, `TransientFailure` or an
                 HTTP error leaves its outcome unknown, and a person resolves that unless the class can.
         """
-        request = {"tool": _effects.tool_members(name, effect_class, options), "args": _effects.arguments(args)}
+        request = {"tool": _effects.tool_members(name, effect_class, options)} | _effects.arguments(args)
         flags = {"probe": probe is not None or None, "decision": decision or None}
-        functions = {"call": _effects.calling(function)} | ({"probe": _effects.probing(probe)} if probe else {})
+        annotated = return_type(function)
+        functions = {"call": _effects.calling(name, function, returns or annotated, takes_key=True)}
+        if probe:
+            functions["probe"] = _effects.probing(probe, returns or annotated)
         result = await current_scope().open("effect", request | flags, functions=functions).result()
-        return load_recorded(result, returns or return_type(function))
+        with _results.after_effect():
+            return _results.read(result, returns, annotated)
 
     @overload
     async def read(
         self,
         name: str,
         args: object,
-        function: Callable[[], Awaitable[object]],
+        function: Callable[[], object],
         *,
         returns: type[T],
         **options: Unpack[EffectOptions],
@@ -196,7 +210,7 @@ class Context:
         self,
         name: str,
         args: object,
-        function: Callable[[], Awaitable[object]],
+        function: Callable[[], object],
         *,
         returns: object = None,
         **options: Unpack[EffectOptions],
@@ -205,17 +219,17 @@ class Context:
         self,
         name: str,
         args: object,
-        function: Callable[[], Awaitable[object]],
+        function: Callable[[], object],
         *,
         returns: object = None,
         **options: Unpack[EffectOptions],
     ) -> Any:
         """Read something outside, and record it. The arguments mean the same as those of `effect`."""
-        _effects.require_function(function)
-        request = {"tool": _effects.tool_members(name, "pure", options), "args": _effects.arguments(args)}
-        functions = {"call": _effects.calling(lambda _: function())}
+        request = {"tool": _effects.tool_members(name, "pure", options)} | _effects.arguments(args)
+        annotated = return_type(function)
+        functions = {"call": _effects.calling(name, function, returns or annotated, takes_key=False)}
         result = await current_scope().open("read", request, functions=functions).result()
-        return load_recorded(result, returns or return_type(function))
+        return _results.read(result, returns, annotated)
 
     async def effect_key(self, tool: str, *scope: str) -> str:
         """Return an idempotency key that is the same in every attempt of this step."""
@@ -254,6 +268,16 @@ class Context:
         finally:
             AFTER.set(before)
 
+    @contextmanager
+    def unrecorded(self) -> Iterator[None]:
+        """Declare that a replay may repeat the HTTP requests of a `with` block, and lose what its functions assign."""
+        before = IS_ALLOWED.get()
+        IS_ALLOWED.set(True)
+        try:
+            yield
+        finally:
+            IS_ALLOWED.set(before)
+
     async def ask(
         self,
         name: str,
@@ -274,18 +298,17 @@ class Context:
             assignee: Who should answer.
             default: A duration, and the answer that applies when it has passed.
         """
-        value: T = load_recorded(
-            await current_scope().request(
-                "ask",
-                name=name,
-                text=text,
-                schema=schema_of(answer),
-                subject=dump(subject),
-                assignee=assignee,
-                default=default and {"afterMs": milliseconds(default[0]), "answer": dump_for_reader(default[1])},
-            ),
-            answer,
+        check = _results.checking(answer)
+        request = members(
+            name=name,
+            text=text,
+            schema=schema_of(answer),
+            subject=_effects.stable(subject, dump),
+            assignee=assignee,
+            default=default and {"afterMs": milliseconds(default[0]), "answer": dump_for_reader(default[1])},
+            check=bool(check) or None,
         )
+        value: T = load_recorded(await current_scope().open("ask", request, functions=check).result(), answer)
         return value
 
     @overload
@@ -307,7 +330,7 @@ class Context:
             agent, returns = contract.name, contract.output
         expected = members(outputSchemas=reading_schemas(returns))
         output = await current_scope().request(
-            "child", name=name, contract=agent, input=dump_for_reader(input), **expected
+            "child", name=name, contract=agent, input=_effects.stable(input), **expected
         )
         return load_recorded(output, returns)
 
@@ -321,14 +344,19 @@ class Context:
     ) -> None:
         """Send a message to a run, once."""
         await current_scope().request(
-            "send", runId=str(run_id), name=name, payload=dump_for_reader(payload), messageId=message_id
+            "send", runId=str(run_id), name=name, payload=_effects.stable(payload), messageId=message_id
         )
 
     async def receive(
         self, name: str, payload: type[T], *, timeout: Duration | None = None, key: str | None = None
     ) -> Message[T] | None:
-        """Take the run's next message with this name, or return None. It waits durably only if it has a timeout."""
-        found = await current_scope().request("receive", name=name, key=key, timeoutMs=milliseconds(timeout))
+        """Take the run's next message with this name, or return None. It waits durably only if it has a timeout.
+
+        A message whose payload does not fit the type is skipped.
+        """
+        check = _results.checking(payload)
+        request = members(name=name, key=key, timeoutMs=milliseconds(timeout), check=bool(check) or None)
+        found = await current_scope().open("receive", request, functions=check).result()
         if found is None:
             return None
         sent_at = datetime.fromisoformat(found["sentAt"])
@@ -366,4 +394,4 @@ class Context:
 
     def missing(self, what: str, failure: Failure | None = None) -> None:
         """Declare that the output lacks something, for example because the agent has caught this failure."""
-        current_scope().notify("missing", what=what, ref=failure.ref if failure else None)
+        current_scope().notify("missing", what=what, ref=number_of(failure) if failure else None)

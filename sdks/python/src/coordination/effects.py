@@ -2,8 +2,10 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from datetime import date
 from enum import Enum
 from typing import Any, Generic, Literal, TypeAlias, TypedDict, TypeVar
+from uuid import UUID
 
 from ._json import Duration
 from .contracts import Model
@@ -24,6 +26,10 @@ class EffectOptions(TypedDict, total=False):
     """The keyword arguments of effects, reads and tools. Each means the same as the member of .NET's `EffectTool`."""
 
     scope: Sequence[str]
+    key: str | int | UUID | date
+    """Tells this effect from the step's others of the same name, as in a loop. It must be the same in every replay."""
+    once: bool
+    """Says that equal calls are one effect, as in a retry loop: the later ones get the first result."""
     major: int
     most_calls: int
     timeout: Duration

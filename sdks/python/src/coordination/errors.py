@@ -45,7 +45,10 @@ class InvalidRequest(Failure):
 
 
 class EffectFailure(Failure):
-    """An effect, a read or a model call has failed, and the gateway has made all the retries that it may."""
+    """An effect, a read or a model call has failed, and the gateway has made all the retries that it may.
+
+    Under the defaults 0.6 it is also an instance of the class that the call's function has raised, with its attributes.
+    """
 
     def __init__(
         self,

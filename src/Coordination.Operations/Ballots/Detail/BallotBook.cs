@@ -140,7 +140,10 @@ internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditT
             record,
             story?.Reported,
             Actions(ballot, opening, story, viewer)
-        );
+        )
+        {
+            Warnings = story?.Warnings ?? [],
+        };
     }
 
     private static BallotDetail NotOpened(BallotSummary ballot, IReadOnlyList<BodyProblem> problems) =>

@@ -52,4 +52,7 @@ public sealed record BallotDetail(
 {
     /// <summary>When the ballot's content was erased, or null.</summary>
     public DateTimeOffset? ErasedAt { get; init; }
+
+    /// <summary>One sentence for each model that has answered for several declared families.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
 }

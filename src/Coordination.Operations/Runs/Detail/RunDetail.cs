@@ -42,6 +42,10 @@ public sealed record RunDetail(
     [JsonInclude]
     internal RerunLinks? Rerun { get; init; }
 
+    /// <summary>The first hundred effects that a run which has ended early and its child runs have left. Null for other runs, and for an earlier moment.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<StandingEffect>? Standing { get; init; }
+
     /// <summary>The ids of the budgets that hold the run now or, if it is the root of a tree, one of its child runs.</summary>
     public IReadOnlyList<string>? HeldBy { get; init; }
 
@@ -256,3 +260,6 @@ public sealed record Payload(string StepId, string Kind, System.Text.Json.JsonEl
 /// <summary>Where something is shown: a route below the prefix.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Resolved(string Href);
+
+/// <summary>An effect that no compensation of its step has reversed. MayBeReversed: a clean-up or another compensation may have.</summary>
+internal sealed record StandingEffect(Guid RunId, string StepId, string Key, string Tool, string Scope, bool InDoubt, bool MayBeReversed);

@@ -200,6 +200,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
             recording = recording with
             {
                 Input = await ValueAsync(StepInput.Resolve(plan, outputs).Input, "input"),
+                OmittedInput = plan.OmittedInput,
                 Output = await ValueAsync(step.Output, "output"),
             };
             if (recording.Compensation is { } open && step.Status is StepStatus.Compensating or StepStatus.CompensationWait)
@@ -242,6 +243,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
                 Contract = undo.Contract,
                 Attempt = step.Attempt,
                 Input = undo.Input ?? recording.Input,
+                OmittedInput = undo.Input is null ? recording.OmittedInput : null,
                 IsLocked = recording.IsLocked,
                 Records = await RecordsAsync(file.Run.Tenant, own, cancellationToken),
                 Children = await ChildrenAsync(run.RunId, step.Id, at => at >= startedAt, size, cancellationToken),

@@ -27,6 +27,8 @@ internal static class RunMessageNames
             HistoryEvents.CancelRequested => "run.cancel.v1",
             HistoryEvents.UndoRequested or HistoryEvents.UndoRefused or HistoryEvents.CleanUpRequested => "run.undo.v1",
             HistoryEvents.DoubtSettled => "step.input-answered.v1",
+            HistoryEvents.StepReversed or HistoryEvents.ReversalRefused => "run.record-reversal.v1",
+            HistoryEvents.StepCompensated or HistoryEvents.CleanUpCompleted when entry.Detail.ContainsKey("by") => "run.record-reversal.v1",
             HistoryEvents.StepCompensated or HistoryEvents.CleanUpCompleted => "step.compensated.v1",
             HistoryEvents.StepRetry
             or HistoryEvents.StepFailed

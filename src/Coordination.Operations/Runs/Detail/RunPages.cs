@@ -101,7 +101,7 @@ internal static class RunPages
 
     private static bool HasUncompensatedChild(IEnumerable<RunEvent> history) =>
         history
-            .Where(entry => entry.Event is HistoryEvents.CalledUndone or HistoryEvents.CalledNotUndone)
+            .Where(entry => entry.Event is HistoryEvents.CalledUndone or HistoryEvents.CalledNothingToUndo or HistoryEvents.CalledNotUndone)
             .GroupBy(entry => entry.Detail.GetValueOrDefault("run"))
             .Any(run => run.Last().Event == HistoryEvents.CalledNotUndone);
 

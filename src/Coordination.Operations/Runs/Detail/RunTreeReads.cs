@@ -4,11 +4,16 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Operations;
 
+/// <summary>An operator's statement that the acts of a step were reversed by hand.</summary>
+internal sealed record ManualReversal(string StepId, RunCancel Recorded);
+
 /// <summary>Reads a run's position in its tree: the step that started it, and its child runs.</summary>
 internal sealed class RunTreeReads(Reads reads)
 {
     private const int MaxChildren = 100;
     private static readonly Sql UndoRequested = Sql.Raw($"'{HistoryEvents.UndoRequested}'");
+    private static readonly Sql StepReversed = Sql.Raw($"'{HistoryEvents.StepReversed}'");
+    private static readonly Sql Compensations = Sql.Raw($"'{HistoryEvents.StepCompensated}', '{HistoryEvents.CalledUndone}'");
     private static readonly Sql UndoEnded = Sql.Raw($"'{HistoryEvents.UndoEnded}'");
     private static readonly Sql IsIncomplete = Sql.Of(dialect => dialect.Contains("COALESCE(h.detail, '')", "'\"left\"'"));
 
@@ -44,7 +49,8 @@ internal sealed class RunTreeReads(Reads reads)
             $"""
             SELECT run_id, parent_step_id, call, name, status, accepted_at, ended_at, count(*) OVER () AS total,
               CASE WHEN status IN ('completed', 'partial') THEN (
-                SELECT CASE WHEN h.event = {UndoRequested} THEN 'being undone' WHEN {IsIncomplete} THEN 'partly undone' ELSE 'undone' END
+                SELECT CASE WHEN h.event = {UndoRequested} THEN 'being undone' WHEN {IsIncomplete} THEN 'partly undone'
+                    WHEN EXISTS (SELECT 1 FROM coordination.coord_v1_history u WHERE u.run_id = c.run_id AND u.event IN ({Compensations})) THEN 'undone' END
                 FROM coordination.coord_v1_history h WHERE h.run_id = c.run_id AND h.event IN ({UndoRequested}, {UndoEnded}){recorded}
                 ORDER BY h.id DESC LIMIT 1) END AS undone
             FROM coordination.coord_v1_children c WHERE parent_run_id = {runId}{accepted} ORDER BY accepted_at, run_id LIMIT {MaxChildren}
@@ -53,6 +59,26 @@ internal sealed class RunTreeReads(Reads reads)
             cancellationToken
         );
         return new ChildrenView([.. found.Select(row => row.Child)], found is [var (_, all), ..] ? all : 0);
+    }
+
+    /// <summary>Lists the standing effects of a run and its child runs.</summary>
+    public async Task<IReadOnlyList<StandingEffect>> StandingAsync(Guid runId, CancellationToken cancellationToken)
+    {
+        var account = await reads.AccountAsync(runId, cancellationToken);
+        return
+        [
+            .. account
+                .Standing.Take(MaxChildren)
+                .Select(act => new StandingEffect(
+                    act.RunId,
+                    act.StepId!,
+                    act.Key!,
+                    act.Tool!,
+                    act.Scope ?? "",
+                    act.IsInDoubt,
+                    account.MayBeReversed(act)
+                )),
+        ];
     }
 
     /// <summary>Lists the budgets that hold a run, or a run of the tree whose root it is.</summary>
@@ -71,13 +97,23 @@ internal sealed class RunTreeReads(Reads reads)
     public Task<RunCancel?> UndoAsync(Guid runId, CancellationToken cancellationToken) =>
         reads.FindAsync(
             $"SELECT detail, at FROM coordination.coord_v1_history WHERE run_id = {runId} AND event = {UndoRequested} ORDER BY id DESC LIMIT 1",
-            row =>
-            {
-                var detail = JsonSerializer.Deserialize<Dictionary<string, string>>(row.Text("detail"))!;
-                return new RunCancel(detail["by"], detail.GetValueOrDefault("note"), row.Time("at"));
-            },
+            ReadRequest,
             cancellationToken
         );
+
+    /// <summary>Returns the steps whose reversal an operator has recorded, and who has vouched for each.</summary>
+    public Task<IReadOnlyList<ManualReversal>> ManualReversalsAsync(Guid runId, CancellationToken cancellationToken) =>
+        reads.QueryAsync(
+            $"SELECT step_id, detail, at FROM coordination.coord_v1_history WHERE run_id = {runId} AND event = {StepReversed} ORDER BY id",
+            row => new ManualReversal(row.Text("step_id"), ReadRequest(row)),
+            cancellationToken
+        );
+
+    private static RunCancel ReadRequest(Row row)
+    {
+        var detail = JsonSerializer.Deserialize<Dictionary<string, string>>(row.TextOrNull("detail") ?? "{}")!;
+        return new RunCancel(detail.GetValueOrDefault("by", "an operator"), detail.GetValueOrDefault("note"), row.Time("at"));
+    }
 
     /// <summary>Reads a row of <c>coord_v1_children</c> as of a moment, or as of now if the moment is null.</summary>
     public static ChildView ReadChild(Row row, DateTimeOffset? moment)

@@ -16,7 +16,12 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         var outcome = journal.Outcome(intent, status);
         // Measured after the outcome has its time, so that the start which a replay derives from the two is never too late.
         var took = settings.Time.GetElapsedTime(started);
-        await RecordAsync(call, ResultSerializer.Keep(WithCost(outcome, intent, scope, isFree: false), result, notes), took);
+        outcome = WithCost(outcome, intent, scope, isFree: false);
+        await RecordAsync(
+            call,
+            scope.Unrecordable is { } why ? outcome with { Detail = why } : ResultSerializer.Keep(outcome, result, notes),
+            took
+        );
         settings.Metrics.ModelAnswered(call.Outcome!);
         call.Permit?.Succeeded(call.Outcome!, took);
         if (call.Number > 1)
@@ -83,7 +88,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         var state = ledger.Find(intent.Key)!;
         var nested = nestedFailures.Judge(intent.Tool, scope, error, verdict);
         var mayHaveHappened = state.MayHaveHappened && nested is not { Certain: true };
-        verdict = nested ?? verdict;
+        verdict = nested ?? (intent.Model is null ? CallEvidence.Weigh(verdict, error, intent.Tool, scope, journal.Defaults) : verdict);
         // Neither a stopped attempt nor a nested effect's failure says anything about this backend.
         var isOwn = !cancellationToken.IsCancellationRequested && !intent.Cancellation.IsCancellationRequested && nested is null;
         var isExcused =
@@ -131,10 +136,12 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         var again =
             status is EffectStatus.Retryable or EffectStatus.NotDone
             || (status == EffectStatus.Unknown && EffectRules.MayRepeat(intent.Tool, verdict.Code, state.Failures + 1));
+        var isRecorded = status == EffectStatus.Failed && intent.Model is null && journal.Defaults.RecordsErrors;
         await RecordAsync(
             call,
             WithCost(journal.Outcome(intent, status, verdict), intent, scope, isFree) with
             {
+                Result = isRecorded ? CallEvidence.Record(verdict, error, intent.Tool, scope)?.Write() : null,
                 RetryAt =
                     again || (status == EffectStatus.Unknown && intent.Tool.Class == EffectClass.Probed)
                         ? Exactly(journal.Now + delay)
@@ -178,11 +185,12 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
     }
 
     /// <summary>
-    /// Whether a provider has answered HTTP 200 with a body that its SDK cannot read, such as a proxy's HTML page. For a declared backend or a model with a fallback
-    /// that is the provider's error. Any other model fails at once.
+    /// Whether a provider has answered HTTP 200 with a body that its SDK cannot read, such as a proxy's HTML page. For a declared backend, a model with a fallback
+    /// and a voter's model, that is the provider's error. Any other model fails at once.
     /// </summary>
-    private static bool IsUnreadableAnswer(PlannedCall call, Exception error, EffectScope scope, CallVerdict verdict) =>
-        call is { Model: not null } and ({ HasFallback: true } or { Guard.IsDeclared: true })
+    private bool IsUnreadableAnswer(PlannedCall call, Exception error, EffectScope scope, CallVerdict verdict) =>
+        call.Model is not null
+        && (call is { HasFallback: true } or { Guard.IsDeclared: true } || settings.Command is VoteCommand)
         && verdict is { Retryable: false, Certain: false }
         && scope.WasAnswered
         && error is not (EffectFailure or CallFailedException { Verdict.Code: ReasonCode.NonRetryable })
@@ -203,6 +211,11 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
 
     private TimeSpan DelayAfter(EffectTool tool, int failed, int calls, TimeSpan? retryAfter)
     {
+        if (retryAfter is null && !tool.FailsFast && settings.VoteBackoff(failed, tool.MostCalls, journal.Now) is { } backoff)
+        {
+            return backoff;
+        }
+
         var plan = (settings.Command as ExecuteCommand)?.Retry;
         var isBeforeLast =
             failed == tool.MostCalls - 1 && plan is null && retryAfter is null && !settings.Command.Compensating && !tool.FailsFast;

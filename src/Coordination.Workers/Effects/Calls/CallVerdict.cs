@@ -10,9 +10,16 @@ namespace Coordination.Workers;
 /// <param name="Certain">The effect certainly did not happen.</param>
 /// <param name="Retryable">The same call may succeed later.</param>
 /// <param name="Code">One of <see cref="ReasonCode"/>.</param>
-/// <param name="Detail">Text from the library or the agent, never from an arbitrary exception.</param>
+/// <param name="Detail">Text from the library or the agent. It is from an arbitrary exception only if the step's defaults record errors.</param>
 /// <param name="RetryAfter">The minimum delay before the next call, as the target requested it.</param>
-internal readonly record struct CallVerdict(bool Certain, bool Retryable, string Code, string? Detail = null, TimeSpan? RetryAfter = null);
+internal readonly record struct CallVerdict(bool Certain, bool Retryable, string Code, string? Detail = null, TimeSpan? RetryAfter = null)
+{
+    /// <summary>The class and the message of an exception that the library cannot classify; null for any other.</summary>
+    public string? Text { get; init; }
+
+    public static CallVerdict Unexplained(string type, string message) =>
+        new(Certain: false, Retryable: false, ReasonCode.NonRetryable, $"{type} in the call.") { Text = $"{type}: {message}" };
+}
 
 /// <summary>An error that the library's own client of a protocol has classified.</summary>
 internal sealed class CallFailedException(CallVerdict verdict, Exception? cause = null) : Exception(verdict.Detail, cause)
@@ -123,7 +130,7 @@ internal static class CallErrors
                 Certain = false,
             },
             { InnerException: { } inner } => Read(inner, retryAfter, isKeyed: isKeyed) with { Certain = false },
-            _ => new(false, false, ReasonCode.NonRetryable, $"{error.GetType().Name} in the call."),
+            _ => CallVerdict.Unexplained(error.GetType().Name, error.Message),
         };
 
     /// <summary>Classifies the failure of a model's call, for which "not done" means that it is not billed.</summary>

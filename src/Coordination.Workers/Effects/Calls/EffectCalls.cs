@@ -53,7 +53,14 @@ internal sealed class EffectCalls(
         CancellationToken cancellationToken
     )
     {
-        var planned = new PlannedCall(intent, ledger.Find(intent.Key)) { Guard = await backends.FindAsync(intent, cancellationToken) };
+        // The agent itself has asked for another call of a failed effect, so that call is no retry of the library.
+        var known = ledger.Find(intent.Key) is { Status: EffectStatus.Failed } failed
+            ? failed with
+            {
+                Failures = 0,
+            }
+            : ledger.Find(intent.Key);
+        var planned = new PlannedCall(intent, known) { Guard = await backends.FindAsync(intent, cancellationToken) };
         var held = new Stack<Action<CallEnd>>();
         var isMade = false;
         Activity? span = null;
@@ -119,7 +126,7 @@ internal sealed class EffectCalls(
     private async Task<bool> IntendAsync(PlannedCall call)
     {
         suspension.ThrowIfRaised();
-        if (call.Known is null or { Status: EffectStatus.Retryable or EffectStatus.NotDone, MayHaveHappened: false })
+        if (call.Known is null or { Status: EffectStatus.Retryable or EffectStatus.NotDone or EffectStatus.Failed, MayHaveHappened: false })
         {
             // A time limit withdraws a call that has certainly not happened. Any other call must find out its outcome.
             journal.Scheduler.Current.Call?.Token.ThrowIfCancellationRequested();

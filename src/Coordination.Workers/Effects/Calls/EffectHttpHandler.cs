@@ -47,11 +47,13 @@ public sealed class EffectHttpHandler : DelegatingHandler
 
         scope.ThrowIfLost();
         scope.Sent(request.Method);
+        scope.Handled.Sending(request.Method);
 
         try
         {
             var response = await base.SendAsync(request, cancellationToken);
             scope.Received(response);
+            scope.Handled.Answered(request.Method, response.StatusCode);
             if ((int)response.StatusCode is 408 or 425 or 429 or >= 500)
             {
                 var failed = new FailedRequest(response.StatusCode, Taken(response.Headers), null);
@@ -64,6 +66,7 @@ public sealed class EffectHttpHandler : DelegatingHandler
         {
             // This includes an SDK's own timeout, after which the SDK would retry.
             scope.Failed(what, new FailedRequest(default, null, error));
+            scope.Handled.Failed(request.Method, error);
             throw;
         }
     }

@@ -49,7 +49,7 @@ internal static class EffectRules
             return EffectMove.Call;
         }
 
-        if (!string.Equals(known.ArgsHash, intent.ArgsHash, StringComparison.Ordinal))
+        if (!known.MayChange && !string.Equals(known.ArgsHash, intent.ArgsHash, StringComparison.Ordinal))
         {
             return EffectMove.Conflict;
         }
@@ -77,6 +77,16 @@ internal static class EffectRules
             EffectClass.Probed when canProbe => EffectMove.Probe,
             _ => EffectMove.Park,
         };
+
+    /// <summary>
+    /// Returns the status of a reversal that an operator has requested again. A person may have made it meanwhile, so only a key makes it safe to repeat.
+    /// Any other reversal counts as unknown: the target is probed, or a person is asked.
+    /// </summary>
+    public static EffectStatus AfterUndo(EffectState known, EffectTool tool) =>
+        known.Status is EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone
+        && Stricter(known.Class, tool.Class) is EffectClass.Pure or EffectClass.Idempotent or EffectClass.Keyed
+            ? EffectStatus.NotDone
+            : EffectStatus.Unknown;
 
     /// <summary>Whether a call with an unknown outcome may be retried unchanged.</summary>
     public static bool MayRepeat(EffectTool tool, string? code, int failures) =>
@@ -107,6 +117,16 @@ internal static class EffectRules
                     : EffectStatus.Failed
             : EffectStatus.Unknown;
     }
+
+    /// <summary>Whether a side effect has neither succeeded nor certainly failed to happen.</summary>
+    public static bool IsUncertain(EffectState effect) =>
+        effect.Class != EffectClass.Pure
+        && effect.Status switch
+        {
+            EffectStatus.Succeeded or EffectStatus.Failed => false,
+            EffectStatus.Retryable or EffectStatus.NotDone => effect.MayHaveHappened,
+            _ => true,
+        };
 
     /// <summary>The reason code that an agent gets for a permanently failed effect.</summary>
     public static string CodeOf(EffectState state) => state.Code ?? ReasonCode.NonRetryable;

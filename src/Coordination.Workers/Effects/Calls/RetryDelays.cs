@@ -7,6 +7,9 @@ internal static class RetryDelays
 {
     private static readonly TimeSpan First = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>The default limit of a vote's calls. It is higher than a step's, because nobody retries a failed vote.</summary>
+    public const int CallsOfVote = 10;
+
     /// <summary>The default cap on the backoff. It does not limit <c>Retry-After</c> or the extra delay before the last call.</summary>
     public static readonly TimeSpan Cap = TimeSpan.FromSeconds(20);
 
@@ -24,6 +27,19 @@ internal static class RetryDelays
         var cap = Math.Max(first, plan?.MaxDelayMs ?? Cap.TotalMilliseconds);
         var ceiling = Backoff.After(failures, TimeSpan.FromMilliseconds(first), TimeSpan.FromMilliseconds(cap));
         return (retryAfter ?? TimeSpan.Zero) + TimeSpan.FromMilliseconds(ceiling.TotalMilliseconds * jitter);
+    }
+
+    /// <summary>Spreads a vote's retries over its voting period: the delays grow geometrically from 200 ms to half of that period.</summary>
+    /// <param name="failures">Failed calls so far, 1 or more.</param>
+    /// <param name="calls">How many calls are allowed.</param>
+    /// <param name="period">The whole voting period.</param>
+    /// <param name="left">What is left of it. A delay takes at most half, so that the next call has time to end.</param>
+    /// <param name="jitter">Random, 0 up to 1.</param>
+    public static TimeSpan OfVote(int failures, int calls, TimeSpan period, TimeSpan left, double jitter)
+    {
+        var progress = Math.Min(1, (failures - 1.0) / Math.Max(1, calls - 2));
+        var delay = First * Math.Pow(Math.Max(1, period / 2 / First), progress) * (0.75 + jitter / 2);
+        return delay < left / 2 ? delay : TimeSpan.FromTicks(Math.Max(0, left.Ticks / 2));
     }
 
     /// <summary>

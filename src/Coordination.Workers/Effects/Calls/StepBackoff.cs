@@ -18,6 +18,9 @@ internal static class StepBackoff
 
         var (pause, why) =
             BackoffIn(error) is { } failure ? (failure.RetryAfter, failure.Message)
+            // Nobody else could send the step's submission again.
+            : error is AdmissionException refusal
+                ? (refusal.RetryAfter + RetryDelays.After((int)Math.Min(settings.Epoch, 30), null, settings.Jitter()), refusal.Message)
             : error is TransientFailure
             || SdkErrors.CauseWithStatus(error) is null
             || FailureClassifier.Classify(error, options).Class != FailureClass.Transient
@@ -27,6 +30,19 @@ internal static class StepBackoff
                 RetryAfterHints.Left + RetryDelays.After((int)Math.Min(settings.Epoch, 30), null, settings.Jitter()),
                 "a service that it calls asked it to retry later"
             );
+        // A run retries a step after a transient failure, but a ballot asks only once.
+        if (
+            pause is null
+            && settings is { Command: VoteCommand, Epoch: < RetryDelays.CallsOfVote }
+            && FailureClassifier.Classify(error, options).Class == FailureClass.Transient
+        )
+        {
+            (pause, why) = (
+                settings.VoteBackoff((int)settings.Epoch, RetryDelays.CallsOfVote, now),
+                "the voter has failed, and will retry"
+            );
+        }
+
         return pause is not { } wait || (settings.DeadlineIsOfRun && now + wait >= settings.Deadline) ? null
             : BackoffIn(error)?.Obstacle is { } obstacle ? new Wait.Backend(now + wait, obstacle)
             : new Wait.Backoff(now + wait, why);

@@ -51,7 +51,7 @@ internal sealed class NestedFailures(EffectLedger ledger, StepFailures failures)
             && (NestedEffects.IsInside(effect, scope.Key) || nested.Exists(one => (one as EffectFailure)?.Key == effect.Key))
         );
         var detail = WithDone(verdict.Detail, effects);
-        return HasNotActed(tool, scope) && causes.TrueForAll(IsCertain) && !effects.Any(IsUnknown)
+        return HasNotActed(tool, scope) && causes.TrueForAll(IsCertain) && !effects.Any(EffectRules.IsUncertain)
                 ? verdict with
                 {
                     Certain = true,
@@ -80,14 +80,6 @@ internal sealed class NestedFailures(EffectLedger ledger, StepFailures failures)
     private static bool IsCertain(Exception cause) =>
         cause is not (TimeoutException or EffectFailure { Code: ReasonCode.InDoubt } or RunFailure { Run.Reason: ReasonCode.InDoubt })
         && (IsNested(cause) || CallErrors.Read(cause, null).Certain);
-
-    private static bool IsUnknown(EffectState effect) =>
-        effect.Status switch
-        {
-            EffectStatus.Succeeded or EffectStatus.Failed => false,
-            EffectStatus.Retryable or EffectStatus.NotDone => effect.MayHaveHappened,
-            _ => true,
-        };
 
     /// <summary>Returns the errors in an exception, without the exceptions that wrap a nested failure.</summary>
     private static List<Exception> CausesOf(Exception error) =>

@@ -2,11 +2,11 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>Tracks an attempt's failed calls and what the agent has declared missing. A step that conceals a failure cannot complete.</summary>
+/// <summary>Tracks an attempt's failed calls and what the agent has declared missing. A step cannot complete with a failure that it has not handled.</summary>
 internal sealed class StepFailures(StepJournal journal)
 {
     private const int MostMissing = 20;
-    private const string MissingSaid = "missing";
+    public const string MissingSaid = "missing";
 
     private readonly Lock gate = new();
     private readonly Dictionary<string, EffectFailure> open = new(StringComparer.Ordinal);
@@ -22,6 +22,27 @@ internal sealed class StepFailures(StepJournal journal)
     /// <summary>How the agent's language spells <see cref="AgentContext.Missing"/>.</summary>
     public string NameOfMissing { get; set; } = "context.Missing";
 
+    /// <summary>
+    /// Set for a compensation, whose completion says that money is back, and for a hosted agent, which has no code that
+    /// could handle a failure.
+    /// </summary>
+    public bool RequiresDeclarations { get; set; }
+
+    /// <summary>Whether the agent handles a certain failure by catching it. Otherwise it must declare what is missing.</summary>
+    public bool CatchingHandles => journal.Defaults.CatchingHandles && !RequiresDeclarations;
+
+    /// <summary>A failure that the agent has not declared, even if it has caught it.</summary>
+    public EffectFailure? Undeclared
+    {
+        get
+        {
+            lock (gate)
+            {
+                return open.Values.FirstOrDefault(one => !unseen.IsCovered(one));
+            }
+        }
+    }
+
     /// <summary>A failure that the agent has neither handled nor declared as missing, with the remedy in its message.</summary>
     public EffectFailure? Concealed
     {
@@ -29,9 +50,7 @@ internal sealed class StepFailures(StepJournal journal)
         {
             lock (gate)
             {
-                return open.Values.FirstOrDefault(one => !unseen.IsCovered(one)) is { } failure
-                    ? new EffectFailure(failure, NameOfMissing)
-                    : null;
+                return open.Values.FirstOrDefault(IsUnhandled) is { } failure ? new EffectFailure(failure, NameOfMissing) : null;
             }
         }
     }
@@ -49,11 +68,18 @@ internal sealed class StepFailures(StepJournal journal)
     }
 
     /// <summary>Creates an effect's failure for the agent, and tracks it as open.</summary>
-    public EffectFailure Of(EffectIntent intent, string code, bool retryable, TimeSpan? retryAfter = null, string? detail = null)
+    public EffectFailure Of(
+        EffectIntent intent,
+        string code,
+        bool retryable,
+        TimeSpan? retryAfter = null,
+        string? detail = null,
+        RecordedError? error = null
+    )
     {
         lock (gate)
         {
-            var failure = new EffectFailure(intent.Tool.Id, code, retryable, retryAfter, detail)
+            var failure = new EffectFailure(error, intent.Tool.Id, code, retryable, retryAfter, detail)
             {
                 StillWorks = [.. working],
                 Key = intent.Key,
@@ -72,8 +98,9 @@ internal sealed class StepFailures(StepJournal journal)
         }
 
         var code = EffectRules.CodeOf(known);
-        return times < 2
-            ? Of(intent, code, retryable: false, detail: known.Detail)
+        var error = known.Status == EffectStatus.Failed && journal.Defaults.RecordsErrors ? RecordedError.Read(known.Result) : null;
+        return times < 2 || (CatchingHandles && intent.Ordinal > 0)
+            ? Of(intent, code, retryable: false, detail: known.Detail, error: error)
             : Of(
                 intent,
                 ReasonCode.DuplicateFailure,
@@ -231,9 +258,28 @@ internal sealed class StepFailures(StepJournal journal)
     {
         lock (gate)
         {
-            return open.Values.Any(one => IsSame(one, failure) && !unseen.IsCovered(one));
+            return open.Values.Any(one => IsSame(one, failure) && IsUnhandled(one));
         }
     }
+
+    /// <summary>Notes that the agent acts after it has seen a failure. The record tells a restore that the failed call must not succeed now.</summary>
+    public void FellBack(EffectFailure failure, bool isNew)
+    {
+        failure.HasFallback = CatchingHandles;
+        if (CatchingHandles && isNew)
+        {
+            journal.AddLater(
+                journal.Decision(JournalKind.FallbackTool, $"The step acts after {failure.Tool} has failed.") with
+                {
+                    Code = failure.Code,
+                }
+            );
+        }
+    }
+
+    /// <summary>If the agent catches a retryable failure and performs no fallback, the step still waits for the backoff.</summary>
+    private bool IsUnhandled(EffectFailure failure) =>
+        !(CatchingHandles && (!failure.Retryable || failure.HasFallback)) && !unseen.IsCovered(failure);
 
     private static bool IsSame(EffectFailure one, EffectFailure other) =>
         ReferenceEquals(one, other)

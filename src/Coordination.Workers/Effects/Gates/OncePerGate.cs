@@ -44,7 +44,8 @@ internal sealed class OncePerGate(SessionSettings settings, StepJournal journal,
             intent,
             ReasonCode.IdempotencyConflict,
             retryable: false,
-            detail: $"The same effect ({settings.LoggedScopeOf(intent)}) was made or is under way for {who}."
+            detail: $"The same effect ({settings.LoggedScopeOf(intent)}) was made or is under way for {who}. "
+                + "If it has been reversed, rerun that run, or use `coordination effects release`."
         );
     }
 }

@@ -67,7 +67,16 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
     /// <summary>Notes the clean-up of a step that has acted under a build without one.</summary>
     public void NoteCleanUpOfEarlierEffects()
     {
-        if (unnotedCleanUp is { } contract && Where(PerformedEffects.MayHaveActed).Count > 0)
+        if (Where(PerformedEffects.MayHaveActed).Count > 0)
+        {
+            NoteCleanUp();
+        }
+    }
+
+    /// <summary>Notes the step's clean-up with the next commit, unless the journal has it.</summary>
+    public void NoteCleanUp()
+    {
+        if (Interlocked.Exchange(ref unnotedCleanUp, null) is { } contract)
         {
             journal.AddLater(journal.Decision(JournalKind.CleanUpTool, contract));
         }

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 
@@ -25,6 +26,9 @@ internal sealed class Mailbox(SessionSettings settings, StepJournal journal, Sus
     private static readonly ReadRules Rules = ReadRules.Tolerant with { ValidatesGraph = true };
 
     private volatile bool hasProgressed;
+
+    /// <summary>Applies the rules that only a program in another language knows to the payloads for the current request. Returns the fault, or null.</summary>
+    public static AsyncLocal<Func<JsonElement, Task<string?>>?> ForeignCheck { get; } = new();
 
     /// <summary>A step whose messages come faster than it handles them never waits. Resuming it starts its timeout again.</summary>
     private bool IsDueToRestart => hasProgressed && EffectScope.Current is null && journal.Now > settings.HalfOfTimeout;
@@ -153,7 +157,8 @@ internal sealed class Mailbox(SessionSettings settings, StepJournal journal, Sus
     private async Task TakeAsync<T>(ReceiveCall call, StoredRunMessage message)
     {
         var json = Encoding.UTF8.GetBytes(message.Payload);
-        if (ProblemOf<T>(json, out _) is not { } problem)
+        var problem = ProblemOf<T>(json, out _) ?? (ForeignCheck.Value is { } check ? await check(JsonElement.Parse(json)) : null);
+        if (problem is null)
         {
             await AppendAsync(call, call.Received(journal, message, json));
         }

@@ -27,6 +27,9 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
         }
     }
 
+    /// <summary>The model that has given the latest chat answer, as its provider names it; null if it names none.</summary>
+    public string? LastAnswering { get; set; }
+
     /// <summary>How many prompts have gone unanswered so far. A call notes it when it begins.</summary>
     public int Failed => Volatile.Read(ref failed);
 

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterator
+from importlib import import_module
 from typing import Any, Literal
 
 from coordination import Backend, Context, EffectFailure, Model, agent, serve
@@ -77,8 +78,10 @@ async def impatient(question: Question, ctx: Context) -> str:
     async def echo(key: str) -> str:
         return answer
 
+    # Loading a client takes seconds on a busy machine, and must not use up the limit.
+    import_module("anthropic.resources" if question.format == "messages" else "openai.resources")
     try:
-        async with ctx.timeout("answer", 1):
+        async with ctx.timeout("answer", 2):
             async for word in words(question, ctx, [{"role": "user", "content": "Why?"}]):
                 answer += word
     except TimeoutError:

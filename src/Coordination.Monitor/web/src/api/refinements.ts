@@ -50,6 +50,7 @@ export type OperationKind =
   | 'run.erase'
   | 'record.erase'
   | 'effect.resolve'
+  | 'effect.release'
   | 'ballot.answer'
   | 'ballot.report'
   | 'ballot.cancel'

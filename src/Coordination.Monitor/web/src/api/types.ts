@@ -228,6 +228,8 @@ export interface BallotDetail {
   actions: ActionOffer[]
   /** When the ballot's content was erased, or null. */
   erasedAt: Time | null
+  /** One sentence for each model that has answered for several declared families. */
+  warnings: string[]
 }
 
 /** A page of ballots. */
@@ -391,6 +393,12 @@ export interface ClaimRow {
   expired: boolean
 }
 
+export interface ConfidenceInterval {
+  value: number
+  low: number
+  high: number
+}
+
 export interface ContractList {
   rows: ContractView[]
 }
@@ -514,6 +522,13 @@ export interface EndpointFlow {
   deadLetters: number
   /** Why the last one was refused. */
   lastError: string | null
+}
+
+export interface ErrorCorrelation {
+  first: string
+  second: string
+  ballots: number
+  correlation: ConfidenceInterval | null
 }
 
 /** A page of the history. Next: the entry it ended with, null at the end. */
@@ -641,6 +656,12 @@ export interface HostFlow {
   state: Refined['HostFlow.state']
   /** Why. */
   detail: string | null
+}
+
+export interface IndependenceReport {
+  days: number
+  isCutOff: boolean
+  policies: PolicyIndependence[]
 }
 
 /** A page of the journal. */
@@ -1005,7 +1026,7 @@ export interface OperationPage {
 
 /** How it is done. What a kind does not use must be absent. */
 export interface OperationParameters {
-  /** run.cancel: without waiting for agents. run.again: although something it has done may be done twice. */
+  /** run.cancel: without waiting for agents. run.again: although something it has done may be done twice. run.erase: although a reversal is owed. */
   force?: boolean | null
   /** run.answer: JSON of any kind. */
   answer?: unknown
@@ -1037,6 +1058,8 @@ export interface OperationParameters {
   detached?: boolean | null
   /** run.erase: also erase the shared records that the runs have written. */
   records?: boolean | null
+  /** run.undo: the step whose acts a person has reversed. The run records that, and executes nothing for this step. */
+  byHand?: string | null
 }
 
 /** What an operation would do. */
@@ -1188,6 +1211,17 @@ export interface Payloads {
   rows: Payload[]
 }
 
+export interface PolicyIndependence {
+  tenant: string
+  policy: string
+  ballots: number
+  voters: VoterAccuracy[]
+  pairs: ErrorCorrelation[]
+  effectiveVoters: ConfidenceInterval | null
+  quorum: QuorumComparison | null
+  notes: string[]
+}
+
 /** An error of the API: RFC 9457 with a code for programs and the trace to look for in the log. */
 export interface Problem {
   type: string
@@ -1263,6 +1297,14 @@ export interface QueueFlow {
   ready: number
   /** Who takes them. */
   consumers: number
+}
+
+export interface QuorumComparison {
+  ballots: number
+  accuracy: ConfidenceInterval
+  bestVoter: string
+  advantage: ConfidenceInterval
+  verdict: string
 }
 
 export interface RecordContent {
@@ -1445,6 +1487,7 @@ export interface RunDetail {
   /** Who had the run undone after its end, and why: a person, or the run that had called it. Null: nobody. */
   undo: RunCancel | null
   rerun: RerunLinks | null
+  standing: StandingEffect[] | null
   /** The ids of the budgets that hold the run now or, if it is the root of a tree, one of its child runs. */
   heldBy: string[] | null
   /** A recent run of the same tenant and plan name that completed without marks, to compare this one with. */
@@ -1662,6 +1705,16 @@ export interface SpendReport {
 export interface SpendRow {
   key: string | null
   spend: Spend
+}
+
+export interface StandingEffect {
+  runId: Guid
+  stepId: string
+  key: string
+  tool: string
+  scope: string
+  inDoubt: boolean
+  mayBeReversed: boolean
 }
 
 /** What an entry changed. */
@@ -2003,7 +2056,7 @@ export interface VoteView {
   voter: string
   /** The models behind it. */
   family: string
-  /** The model that was asked, as the voter says. */
+  /** The model that answered, as the voter's worker has reported it. */
   model: string | null
   /** For a raised flag: its dissent goes to people. */
   expert: boolean
@@ -2039,6 +2092,12 @@ export interface VoteView {
   flippedFrom: string | null
   /** Against what the votes led to. */
   dissents: boolean
+}
+
+export interface VoterAccuracy {
+  voter: string
+  votes: number
+  accuracy: ConfidenceInterval
 }
 
 /** Voters and what they have proved to be worth. */

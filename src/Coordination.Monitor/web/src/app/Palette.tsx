@@ -66,6 +66,9 @@ export const Palette = ({ onClose }: { onClose: () => void }) => {
     ...('voters calibration'.includes(words.toLowerCase()) && words
       ? [{ name: 'Voter calibration', icon: 'vote' as const, go: () => open('/consensus/voters') }]
       : []),
+    ...('independence'.includes(words.toLowerCase()) && words
+      ? [{ name: 'Voter independence', icon: 'vote' as const, go: () => open('/consensus/independence') }]
+      : []),
     ...(words && !looksLikeId(words)
       ? [{ name: `Search runs for “${words}”`, icon: 'search' as const, go: () => open(`/runs?q=${encodeURIComponent(words)}`) }]
       : []),

@@ -146,6 +146,7 @@ const detail = (more: Partial<RunSummary> = {}): RunDetail => ({
   transactionId: runId,
   joinedRunId: null,
   story: 'It waits.',
+  standing: null,
   steps: [step()],
   ballots: [],
   at: 1,

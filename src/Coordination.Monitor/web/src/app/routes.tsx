@@ -22,6 +22,7 @@ export const routes: readonly (readonly [pattern: string, page: PageComponent])[
   ['/runs/:id/:tab?', page(run, 'RunPage')],
   ['/consensus', page(ballots, 'BallotsPage')],
   ['/consensus/voters', page(ballots, 'VotersPage')],
+  ['/consensus/independence', page(ballots, 'IndependencePage')],
   ['/consensus/:id', page(ballots, 'BallotPage')],
   ['/decisions', page(decisions, 'DecisionsPage')],
   ['/notices', page(decisions, 'NotificationsPage')],

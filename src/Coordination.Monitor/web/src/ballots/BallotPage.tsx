@@ -93,6 +93,14 @@ const Body = ({ detail }: { detail: BallotDetail }) => {
             ]}
           />
           <Decision detail={detail} />
+          {detail.warnings.map(warning => (
+            <Panel key={warning} tone="warn" testId="shared-model">
+              <div className="row">
+                <Icon name="warn" />
+                <Untrusted text={warning} />
+              </div>
+            </Panel>
+          ))}
           {detail.refusal && <ErrorPanel error={new Error(detail.refusal.map(problem => problem.message).join('; '))} />}
           {detail.flags.length > 0 && (
             <div className="row">

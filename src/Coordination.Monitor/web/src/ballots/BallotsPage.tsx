@@ -93,7 +93,12 @@ export const BallotsPage = (_: { params: Record<string, string | undefined> }) =
     <Page
       title="Ballots"
       note="Votes among agents, and the ballots that were escalated to people"
-      actions={<Link href="/consensus/voters">Voter calibration</Link>}
+      actions={
+        <>
+          <Link href="/consensus/voters">Voter calibration</Link>
+          <Link href="/consensus/independence">Voter independence</Link>
+        </>
+      }
     >
       <span className={control.segments} role="group" aria-label="Ballots shown" style={{ justifySelf: 'start' }}>
         {filters.map(([key, name]) => (

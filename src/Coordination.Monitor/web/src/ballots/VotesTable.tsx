@@ -67,9 +67,7 @@ const columns: readonly Column<Row>[] = [
     'Vote',
     row => (
       <div className="stack" style={{ gap: 3, justifyItems: 'start' }}>
-        <strong style={{ fontWeight: 550 }}>
-          <Untrusted text={row.choice} />
-        </strong>
+        <strong style={{ fontWeight: 550 }}>{row.treatment === 'failed' ? 'could not vote' : <Untrusted text={row.choice} />}</strong>
         {row.veto && <Chip mark={{ tone: 'bad', icon: 'shield', word: 'Veto' }} />}
         {row.dissents && <Tag tone="warn">dissents</Tag>}
         {row.flippedFrom !== null && (

@@ -4,7 +4,7 @@ import { Button } from '../ui/Button'
 import type { IconName } from '../ui/Icon'
 import { menuItem } from '../ui/Menu'
 import { operate, type Intent } from './intent'
-import { kinds } from './kinds'
+import { wordsOf } from './kinds'
 
 interface Props {
   intent: Intent
@@ -36,7 +36,7 @@ export const ActionItem = ({ intent, label }: { intent: Intent; label: string })
 /** Says why it cannot be pressed instead of being absent. */
 export const ActionButton = ({ intent, offer, needs = 'operator', label, icon, small, why, look }: Props) => {
   const roleWhy = useRoleWhy(needs)
-  const words = kinds[intent.kind]
+  const words = wordsOf(intent)
   const reason = why ?? (offer ? (offer.enabled ? null : (offer.why ?? 'This action is not available now.')) : roleWhy)
   return (
     <Button

@@ -14,7 +14,7 @@ import { ErrorPanel, Loading } from '../ui/View'
 import { Untrusted } from '../ui/Untrusted'
 import { CommandLine } from './CommandLine'
 import { closeIntent, type Intent } from './intent'
-import { isBulk, kinds, needsReason } from './kinds'
+import { isBulk, needsReason, wordsOf } from './kinds'
 import { initialParameters, missing, ParameterForm } from './ParameterForm'
 import { Preview } from './Preview'
 
@@ -27,7 +27,7 @@ export const OperationDialog = ({ intent }: { intent: Intent }) => {
   const [typed, setTyped] = useState('')
   const [keyOf] = useState(submissionKeys)
 
-  const words = kinds[intent.kind]
+  const words = wordsOf(intent)
   const bulk = isBulk(intent)
   const erases = intent.kind === 'run.erase' || intent.kind === 'record.erase'
   const request: OperationRequest = {

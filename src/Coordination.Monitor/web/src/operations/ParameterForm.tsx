@@ -32,6 +32,7 @@ const amounts = [
 const erasedWith = [
   ['detached', 'Also erase the detached runs that these runs submitted'],
   ['records', 'Also erase the shared records that these runs wrote'],
+  ['force', 'Also erase runs that still owe a reversal, which they can then never make'],
 ] as const
 
 const Choices = ({

@@ -33,6 +33,7 @@ export const kinds: Record<OperationKind, KindWords> = {
     says: 'The outcome of this effect is unknown. Your answer is recorded as its outcome, and the run continues from it.',
     reason: true,
   },
+  'effect.release': { verb: 'Release guard', says: 'Another run can make this effect again.', danger: true, reason: true },
   'ballot.answer': {
     verb: 'Answer ballot',
     says: 'Your answer is recorded as a human decision. The ballot is decided when enough people agree.',
@@ -77,3 +78,13 @@ export const kinds: Record<OperationKind, KindWords> = {
 export const isBulk = (request: Pick<OperationRequest, 'select' | 'targets'>): boolean =>
   request.select !== undefined || (request.targets?.length ?? 0) > 1
 export const needsReason = (request: OperationRequest): boolean => kinds[request.kind].reason === true || isBulk(request)
+
+const byHand: (typeof kinds)['run.undo'] = {
+  verb: 'Record reversal',
+  says: 'You confirm that everything which this step and its child runs did has been reversed. Nothing is executed, and the run no longer lists it.',
+  danger: true,
+  reason: true,
+}
+
+export const wordsOf = ({ kind, parameters }: Pick<OperationRequest, 'kind' | 'parameters'>): typeof byHand =>
+  parameters?.byHand ? byHand : kinds[kind]

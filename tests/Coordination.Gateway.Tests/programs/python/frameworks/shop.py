@@ -12,8 +12,7 @@ class Job(Model):
     streams: bool
 
 
-async def look_up(order: int) -> dict[str, Any]:
-    """Look up an order."""
+def find(order: int) -> dict[str, Any]:
     return {"order": order, "call": next(_calls)}
 
 
@@ -22,5 +21,6 @@ async def refund(order: int, cents: int, idempotency_key: str) -> dict[str, Any]
     return {"paid": cents, "call": next(_calls), "hasKey": bool(idempotency_key)}
 
 
-def tools(ctx: Context) -> list[Any]:
-    return [ctx.tool(look_up, "pure"), ctx.tool(refund, "keyed", scope=["order"], approval=lambda cents: cents > 500)]
+def tools(ctx: Context, own_look_up: Any) -> list[Any]:
+    """Each framework's lookup also takes an argument that the framework injects."""
+    return [ctx.tool(own_look_up, "pure"), ctx.tool(refund, "keyed", scope=["order"], approval=lambda cents: cents > 500)]

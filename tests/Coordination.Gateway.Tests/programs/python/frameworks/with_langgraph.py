@@ -1,6 +1,7 @@
 """An agent of LangGraph."""
 
 import shop
+from langchain_core.runnables import RunnableConfig
 from langchain_core.tools import tool
 from langchain_openai import ChatOpenAI
 from langgraph.prebuilt import create_react_agent
@@ -8,10 +9,15 @@ from langgraph.prebuilt import create_react_agent
 from coordination import Context, agent, serve
 
 
+def look_up(order: int, config: RunnableConfig) -> dict[str, object]:
+    """Look up an order."""
+    return shop.find(order) | {"node": config["metadata"]["langgraph_node"]}
+
+
 @agent("clerk.v1", keep_prompts=True)
 async def clerk(job: shop.Job, ctx: Context) -> str:
     model = ChatOpenAI(model="first", streaming=job.streams, **ctx.model("main", client="langchain_openai"))
-    graph = create_react_agent(model, [tool(one) for one in shop.tools(ctx)], prompt="Be fair.")
+    graph = create_react_agent(model, [tool(one) for one in shop.tools(ctx, look_up)], prompt="Be fair.")
     return str((await graph.ainvoke({"messages": [("user", "Refund me.")]}))["messages"][-1].content)
 
 

@@ -9,10 +9,15 @@ from coordination import Context, agent, serve
 agents.set_tracing_disabled(True)
 
 
+def look_up(run: agents.RunContextWrapper[str], order: int) -> dict[str, object]:
+    """Look up an order."""
+    return shop.find(order) | {"shop": run.context}
+
+
 @agent("clerk.v1", keep_prompts=True)
 async def clerk(job: shop.Job, ctx: Context) -> str:
     model = agents.OpenAIResponsesModel("first", AsyncOpenAI(**ctx.model("main")))
-    tools: list[agents.Tool] = [agents.function_tool(tool) for tool in shop.tools(ctx)]
+    tools: list[agents.Tool] = [agents.function_tool(tool) for tool in shop.tools(ctx, look_up)]
     inner = agents.Agent(name="clerk", instructions="Be fair.", model=model, tools=tools)
     if not job.streams:
         return str((await agents.Runner.run(inner, "Refund me.")).final_output)

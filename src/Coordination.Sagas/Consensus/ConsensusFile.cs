@@ -1,10 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using Coordination.Contracts.V1;
-using Coordination.Host.CommandLine;
-using Coordination.Sagas.Consensus;
 
-namespace Coordination.Host.Ballots;
+namespace Coordination.Sagas.Consensus;
 
 /// <summary>
 /// The file with the host's voters and policies, named by <c>Coordination:ConsensusFile</c>: <c>{ "voters": [...], "policies": [...] }</c>. Read as strictly as a
@@ -55,7 +53,7 @@ internal static class ConsensusFile
         JsonElement root;
         try
         {
-            using var document = JsonDocument.Parse(TextFile.Read(file, FileLimits.Consensus, InputFile.Utf8));
+            using var document = JsonDocument.Parse(TextFile.Read(file, FileLimits.Consensus, TextFile.StrictUtf8));
             root = document.RootElement.Clone();
         }
         catch (JsonException exception)
@@ -64,7 +62,7 @@ internal static class ConsensusFile
         }
         catch (DecoderFallbackException foreign)
         {
-            return [InputFile.Foreign(file, foreign)];
+            return [TextFile.NotUtf8(file, foreign)];
         }
         catch (FileTooLargeException large)
         {

@@ -1,6 +1,4 @@
-using Coordination.Sagas.Consensus;
-
-namespace Coordination.Host.Ballots;
+namespace Coordination.Sagas.Consensus;
 
 /// <summary>The rule of a policy as JSON, wherever a file has one: its members, their words, their defaults.</summary>
 internal static class PolicyJson

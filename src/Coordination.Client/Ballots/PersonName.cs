@@ -1,4 +1,4 @@
-namespace Coordination.Sagas.Consensus;
+namespace Coordination.Client;
 
 /// <summary>Names of people as ballots compare them: spaces around them and case make nobody somebody else.</summary>
 internal static class PersonName

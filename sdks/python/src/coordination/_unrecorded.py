@@ -1,0 +1,109 @@
+"""Notices work of an agent that a replay would repeat or lose. The gateway decides whether the step goes on."""
+
+import dis
+import functools
+import traceback
+from collections import deque
+from collections.abc import Callable
+from contextlib import suppress
+from contextvars import ContextVar
+from types import CellType, CodeType, FunctionType
+from uuid import UUID
+
+from ._json import JsonObject
+
+IS_ALLOWED: ContextVar[bool] = ContextVar("coordination.allows_unrecorded", default=False)
+
+_MOST_IDS = 200
+_SHORT_TEXT = 4_096
+_CONTAINERS = (list, dict, set)
+
+
+class UnrecordedWork:
+    """What one scope has found, and has not yet told the gateway. A thread of the scope may add to it."""
+
+    def __init__(self) -> None:
+        self.untold: deque[JsonObject] = deque()
+        self._known: set[str] = set()
+        self._ids: deque[tuple[bytes, bytes]] = deque(maxlen=_MOST_IDS)
+
+    @property
+    def has_ids(self) -> bool:
+        return bool(self._ids)
+
+    def note(self, problem: str, *, is_lost: bool = False) -> None:
+        if problem not in self._known:
+            self._known.add(problem)
+            self.untold.append({"problem": problem, "isLost": is_lost})
+
+    def drew(self, random: bytes) -> None:
+        """Remember the two ends of a random id, which every spelling of a UUID has."""
+        self._ids.append((random[:4].hex().encode(), random[-6:].hex().encode()))
+
+    def check_ids(self, text: bytes, place: str) -> None:
+        """An id matters only where something depends on it, so one that is merely logged is not reported."""
+        is_short = len(text) <= _SHORT_TEXT
+        if any(tail in text or (is_short and head in text) for head, tail in list(self._ids)):
+            self.note(f"A random id of the agent's own code is in {place}, and a replay draws another. Use ctx.uuid.")
+
+    def check_closure(self, name: str, function: object) -> None:
+        values = [value for _, value in _captured(function).values() if isinstance(value, str | UUID)]
+        if self._ids and values:
+            self.check_ids(" ".join(map(str, values)).encode(errors="replace"), f"the function of {name!r}")
+
+
+class AgentState:
+    """The agent's local variables that a function can change. A replay does not call it, and so lacks the changes."""
+
+    def __init__(self, function: object) -> None:
+        captured = {} if IS_ALLOWED.get() else _captured(function)
+        assigned = _assigned(function.__code__) if captured else ()  # type: ignore[attr-defined]
+        changeable = {name: one for name, one in captured.items() if name in assigned or type(one[1]) in _CONTAINERS}
+        local = _locals_of_callers() if changeable else set()
+        self._cells = {name: cell for name, (cell, value) in changeable.items() if (name, id(value)) in local}
+        self._assigned = assigned
+
+    def watch(self) -> Callable[[], str | None]:
+        """Return a function that names a variable which has changed since now."""
+        # The watched objects stay alive, so that no other object gets one of their ids.
+        before = {name: self._parts(cell.cell_contents) for name, cell in self._cells.items()}
+        values = {name: cell.cell_contents for name, cell in self._cells.items()}
+
+        def is_changed(name: str) -> bool:
+            now = self._parts(self._cells[name].cell_contents if name in self._assigned else values[name])
+            return list(map(id, now)) != list(map(id, before[name]))
+
+        return lambda: next(filter(is_changed, self._cells), None)
+
+    @staticmethod
+    def _parts(value: object) -> list[object]:
+        if isinstance(value, dict):
+            return [value, *value, *value.values()]
+        return [value, *value] if isinstance(value, list | set) else [value]
+
+
+def _captured(function: object) -> dict[str, tuple[CellType, object]]:
+    if type(function) is not FunctionType:
+        return {}
+    captured = {}
+    for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
+        # The agent has not assigned the variable yet.
+        with suppress(ValueError):
+            captured[name] = (cell, cell.cell_contents)
+    return captured
+
+
+@functools.lru_cache(maxsize=512)
+def _assigned(code: CodeType) -> frozenset[str]:
+    return frozenset(one.argval for one in dis.get_instructions(code) if one.opname == "STORE_DEREF")
+
+
+def _locals_of_callers() -> set[tuple[str, int]]:
+    """Only the frames of the current task count, because the variables of any other outlive the execution."""
+    found: set[tuple[str, int]] = set()
+    for frame, _ in traceback.walk_stack(None):
+        if frame.f_globals.get("__name__", "").startswith("asyncio."):
+            break
+        values = frame.f_locals if frame.f_code.co_cellvars else {}
+        found.update((name, id(values[name])) for name in frame.f_code.co_cellvars if name in values)
+    return found

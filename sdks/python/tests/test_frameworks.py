@@ -1,0 +1,128 @@
+"""A framework's agent, with its client and its tools, is defined at module level, and runs on the real engine."""
+
+import dataclasses
+import json
+from typing import Any
+
+import agents
+import pytest
+from openai import AsyncOpenAI
+from pydantic import BaseModel
+
+import coordination
+from coordination import Context, agent
+from coordination.testing import RunFailed, TestHost, ToolCall
+
+pytestmark = pytest.mark.usefixtures("tool")
+agents.set_tracing_disabled(True)
+
+MAILS: list[str] = []
+
+
+class Job(BaseModel):
+    text: str = "Help me."
+
+
+@dataclasses.dataclass
+class Order:
+    id: str
+    run: str
+
+
+async def look_up(order: str) -> Order:
+    """Look up an order."""
+    if order != order.upper():
+        raise ValueError("order ids are upper case")
+    return Order(order, str(coordination.current_context().run_id))
+
+
+def send_mail(text: str) -> str:
+    """Send a mail."""
+    MAILS.append(text)
+    return "sent"
+
+
+CLERK = agents.Agent[None](
+    name="clerk",
+    model=agents.OpenAIChatCompletionsModel("m", AsyncOpenAI(**coordination.model("local"))),
+    tools=[agents.function_tool(coordination.tool(look_up, "pure")), agents.function_tool(send_mail)],
+)
+
+
+def clerk(**options: Any) -> Any:
+    @agent("clerk.v1", **options)
+    async def serve(job: Job, ctx: Context) -> str:
+        answer = str((await agents.Runner.run(CLERK, job.text)).final_output)
+        await ctx.sleep(3600)
+        return answer
+
+    return serve
+
+
+def test_it_serves_every_run_and_the_model_gets_each_result_or_error_as_the_function_gave_it() -> None:
+    served = clerk()
+    script = [ToolCall("look_up", {"order": "a1"}), ToolCall("look_up", {}), ToolCall("look_up", {"order": "A1"})]
+    with TestHost([served], defaults="0.6", models={"local": [*script, "Found."] * 2}) as host:
+        for _ in range(2):
+            run = host.submit(served, Job())
+
+            assert host.run_to_end(run) == "Found."
+            prompt = json.dumps(host.model_requests("local")[-1])
+            assert "ValueError: order ids are upper case" in prompt
+            assert f"Order(id='A1', run='{run.id}')" in prompt
+
+
+def test_a_tool_that_is_not_wrapped_stops_the_step_before_a_replay_runs_it_again() -> None:
+    served = clerk()
+    MAILS.clear()
+    models = {"local": [ToolCall("send_mail", {"text": "Hi"}), "Sent."]}
+    with (
+        TestHost([served], defaults="0.6", models=models, replay=False) as host,  # type: ignore[arg-type]
+        pytest.raises(RunFailed, match="'send_mail' has run outside the journal"),
+    ):
+        host.run_to_end(host.submit(served, Job()))
+
+    assert MAILS == ["Hi"]
+
+
+def test_an_unwrapped_transfer_of_money_is_not_mistaken_for_a_handoff() -> None:
+    transfer = agents.function_tool(send_mail, name_override="transfer_money")
+    teller = CLERK.clone(name="teller", tools=[transfer])
+    reception = CLERK.clone(name="reception", tools=[], handoffs=[teller])
+
+    @agent("bank.v1")
+    async def bank(job: Job, ctx: Context) -> None:
+        await agents.Runner.run(reception, job.text)
+        await ctx.sleep(3600)
+
+    models = {"local": [ToolCall("transfer_to_teller", {}), ToolCall("transfer_money", {"text": "5 EUR"}), "Done."]}
+    with (
+        TestHost([bank], defaults="0.6", models=models, replay=False) as host,  # type: ignore[arg-type]
+        pytest.raises(RunFailed, match="'transfer_money' has run outside the journal"),
+    ):
+        host.run_to_end(host.submit(bank, Job()))
+
+
+def test_a_tool_can_be_declared_harmless() -> None:
+    served = clerk(tools={"send_mail": "pure"})
+    with TestHost([served], defaults="0.6", models={"local": [ToolCall("send_mail", {"text": "Hi"}), "Sent."]}) as host:
+        assert host.run_to_end(host.submit(served, Job())) == "Sent."
+
+
+def test_an_agent_that_repeats_a_tool_itself_must_say_what_it_means() -> None:
+    @agent("mailer.v1")
+    async def mailer(job: Job, ctx: Context) -> None:
+        for _ in range(2):
+            await ctx.tool(send_mail)("Hi")
+
+    with TestHost([mailer], defaults="0.6") as host, pytest.raises(RunFailed, match="key=month"):
+        host.run_to_end(host.submit(mailer, Job()))
+
+
+def test_an_input_that_no_run_can_have_is_refused_at_the_start() -> None:
+    @agent("greeter.v1")
+    async def greet(name: str, ctx: Context) -> str:
+        return name
+
+    with pytest.raises(TypeError, match="every run's input is an object"):
+        coordination.serve([greet], defaults="0.6")

@@ -1,0 +1,88 @@
+// Shows each scope what its code sends, which ids it draws, and what it logs. Code outside a scope notices nothing.
+
+import crypto from 'node:crypto'
+import { subscribe } from 'node:diagnostics_channel'
+import { syncBuiltinESMExports } from 'node:module'
+import { Socket } from 'node:net'
+import { isConnectFault } from './failures.ts'
+import { activeScope, flows, type Scope } from './scope.ts'
+
+const REQUEST_LINE = /^[A-Z]{3,7} \S+ HTTP\/1\.[01]/
+const TELEMETRY_PATH =
+  /\/(v1\/(traces|logs|metrics)|traces\/ingest|envelope|runs\/(batch|multipart)|public\/ingestion|api\/v2\/(logs|spans))\/?$/
+
+interface Request {
+  method: string
+  path: string
+  /** Where `fetch` sends it. */
+  origin?: string | URL
+  /** Where `node:http` sends it. */
+  host?: string
+}
+
+/** The connections whose writes are no requests of their own: those of HTTP, and the one to the gateway. */
+export const knownSockets = new WeakSet<Socket>()
+
+export function installObservers(): void {
+  watchRequests()
+  watchSockets()
+  watchIds()
+  omitRepeatedLogs()
+}
+
+function watchRequests(): void {
+  const senders = new WeakMap<Request, Scope>()
+  function created(message: unknown): void {
+    const [{ request }, flow] = [message as { request: Request }, flows.getStore()]
+    if (!flow || senders.has(request) || request.method === 'CONNECT' || TELEMETRY_PATH.test(request.path.replace(/\?.*/, ''))) return
+    senders.set(request, flow.scope)
+    if (!flow.scope.isStep) flow.scope.sent.set(request, request.method)
+    else if (!flow.allowsUnrecorded) {
+      flow.scope.unrecorded.note(
+        `The agent has sent an HTTP ${request.method} to ${request.origin ?? request.host} outside the context, so a replay sends it again. ` +
+          'Use ctx.effect, ctx.read or ctx.model. If that is harmless, send it in ctx.unrecorded(() => ...).',
+      )
+    }
+  }
+  function failed(message: unknown): void {
+    const { request, error } = message as { request: Request; error: unknown }
+    if (isConnectFault(error)) senders.get(request)?.sent.delete(request)
+  }
+  for (const channel of ['undici:request:create', 'http.client.request.created', 'http.client.request.start']) subscribe(channel, created)
+  for (const channel of ['undici:request:error', 'http.client.request.error']) subscribe(channel, failed)
+}
+
+/** A mail, a query or a cache's command is a request too. */
+function watchSockets(): void {
+  const write = Socket.prototype.write as (this: Socket, ...args: unknown[]) => boolean
+  Socket.prototype.write = function (this: Socket, ...args: unknown[]): boolean {
+    const [[data], scope] = [args, activeScope()]
+    if (scope && !scope.isStep && (this.connecting || this.remotePort) && !knownSockets.has(this)) {
+      if (typeof data === 'string' && REQUEST_LINE.test(data)) knownSockets.add(this)
+      else scope.sent.set(this, 'OTHER')
+    }
+    return write.apply(this, args)
+  }
+}
+
+function watchIds(): void {
+  for (const owner of [crypto, globalThis.crypto] as { randomUUID: (...args: never[]) => string }[]) {
+    const draw = owner.randomUUID.bind(owner)
+    owner.randomUUID = (...args) => {
+      const [id, flow] = [draw(...args), flows.getStore()]
+      if (flow?.scope.isStep && !flow.allowsUnrecorded) flow.scope.unrecorded.drew(id)
+      return id
+    }
+  }
+  syncBuiltinESMExports()
+}
+
+function omitRepeatedLogs(): void {
+  for (const level of ['debug', 'log', 'info', 'warn', 'error'] as const) {
+    const print = console[level]
+    console[level] = (...args: unknown[]) => {
+      const scope = activeScope()
+      if (!(scope?.hasNewDefaults && (scope.isReplaying || scope.isSuspended))) print.apply(console, args)
+    }
+  }
+}

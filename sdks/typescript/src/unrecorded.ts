@@ -1,0 +1,38 @@
+// Notices work of an agent that a replay would repeat. The gateway decides whether the step goes on.
+
+const MOST_IDS = 200
+const SHORT_TEXT = 4096
+
+const PLACES: Record<string, string> = {
+  effect: "an effect's arguments",
+  read: "a read's arguments",
+  child: "a child run's input",
+  send: 'a message',
+  ask: 'a question',
+  return: 'the output',
+}
+
+/** What one scope has found, and has not yet told the gateway. */
+export class UnrecordedWork {
+  readonly untold: string[] = []
+  readonly #known = new Set<string>()
+  readonly #ids: string[] = []
+
+  note(problem: string): void {
+    if (!this.#known.has(problem)) this.untold.push(problem)
+    this.#known.add(problem)
+  }
+
+  drew(id: string): void {
+    if (this.#ids.push(id) > MOST_IDS) this.#ids.shift()
+  }
+
+  /** An id matters only where something depends on it, so one that is merely logged is not reported. */
+  checkIds(op: string, text: () => string): void {
+    const request = this.#ids.length > 0 && op in PLACES ? text() : ''
+    const isUsed = (id: string) => request.includes(id.slice(-12)) || (request.length <= SHORT_TEXT && request.includes(id.slice(0, 8)))
+    if (request && this.#ids.some(isUsed)) {
+      this.note(`A random id of the agent's own code is in ${PLACES[op]}, and a replay draws another. Use ctx.uuid.`)
+    }
+  }
+}

@@ -1,0 +1,84 @@
+// A framework's agent, with its model and its tools, is defined at module level, and runs on the real engine.
+
+import { once } from 'node:events'
+import { createOpenAI } from '@ai-sdk/openai'
+import { tool as frameworkTool, ToolLoopAgent } from 'ai'
+import { expect, test, vi } from 'vitest'
+import { z } from 'zod'
+import { agent, type AgentOptions, currentContext, model, Suspended, tool } from '../src/index.ts'
+import { TestHost } from '../src/testing.ts'
+import { gatewayFor } from './scripted-gateway.ts'
+
+vi.setConfig({ testTimeout: 60_000 })
+
+const mails: string[] = []
+
+function lookUp({ order }: { order: string }) {
+  if (order !== order.toUpperCase()) throw new Error('Order ids are upper case.')
+  return { run: currentContext().runId }
+}
+
+const loop = new ToolLoopAgent({
+  model: createOpenAI(model('local')).chat('m'),
+  tools: {
+    lookUp: frameworkTool({ inputSchema: z.object({ order: z.string() }), execute: tool('lookUp', 'pure', lookUp) }),
+    sendMail: frameworkTool({ inputSchema: z.object({ text: z.string() }), execute: async ({ text }) => (mails.push(text), 'sent') }),
+  },
+})
+
+const clerk = (options: Pick<AgentOptions, 'tools'> = {}) =>
+  agent('clerk.v1', options, async (_, ctx) => {
+    const { text } = await loop.generate({ prompt: 'Help me.' })
+    await ctx.sleep(3_600_000)
+    return text
+  })
+
+const mailing = [{ tool: 'sendMail', arguments: { text: 'Hi' } }, 'Sent.']
+
+test("it serves every run, and the model reads the text of a tool's error", async () => {
+  const served = clerk()
+  const script = [...[{ order: 'a1' }, {}, { order: 'A1' }].map(given => ({ tool: 'lookUp', arguments: given })), 'Found.']
+  await using host = await TestHost.start([served], { defaults: '0.6', models: { local: [...script, ...script] } })
+
+  for (let runs = 0; runs < 2; runs++) {
+    const run = await host.submit(served, {})
+
+    expect(await host.runToEnd(run)).toBe('Found.')
+    expect(JSON.stringify((await host.modelRequests('local')).at(-1))).toMatch(new RegExp(`Order ids are upper case.*${run.id}`))
+  }
+})
+
+test('a tool that is not wrapped stops the step before a replay runs it again', async () => {
+  const served = clerk()
+  await using host = await TestHost.start([served], { defaults: '0.6', models: { local: mailing }, replay: false })
+
+  await expect(host.runToEnd(await host.submit(served, {}))).rejects.toThrow("'sendMail' has run outside the journal")
+  expect(mails).toEqual(['Hi'])
+})
+
+test('a tool can be declared harmless', async () => {
+  const served = clerk({ tools: { sendMail: 'pure' } })
+  await using host = await TestHost.start([served], { defaults: '0.6', models: { local: mailing } })
+
+  expect(await host.runToEnd(await host.submit(served, {}))).toBe('Sent.')
+})
+
+test('a run that has returned does not wait for a read that has lost a race', async () => {
+  const racer = agent('racer.v1', {}, (_, ctx) => {
+    const slow = ctx.read('slow', {}, ({ signal }) => once(signal, 'abort').then(() => signal.throwIfAborted()))
+    return Promise.race([slow, ctx.read('quick', {}, () => 'quick')])
+  })
+  await using host = await TestHost.start([racer], { defaults: '0.6' })
+
+  expect(await host.runToEnd(await host.submit(racer, {}))).toBe('quick')
+})
+
+test('a suspension can be told from an error', async () => {
+  const caught = Promise.withResolvers<unknown>()
+  const gateway = await gatewayFor(ctx => ctx.sleep(1).catch(caught.resolve))
+  await gateway.start()
+
+  gateway.send({ type: 'end', scope: 1, reason: 'suspended' })
+
+  expect(await caught.promise).toBeInstanceOf(Suspended)
+})
