@@ -255,7 +255,8 @@ BEGIN
             a.reserved_usd - late.reserved_usd AS reserved_usd, a.reserved_tokens - late.reserved_tokens AS reserved_tokens
         FROM coordination.budget a CROSS JOIN LATERAL (
             SELECT coalesce(sum(coalesce(s.usd, s.charged_usd)), 0) AS spent_usd, coalesce(sum(coalesce(s.tokens, s.charged_tokens)), 0) AS spent_tokens,
-                coalesce(sum(s.charged_usd), 0) AS reserved_usd, coalesce(sum(s.charged_tokens), 0) AS reserved_tokens,
+                coalesce(sum(least(coalesce(s.charged_usd, 0), s.usd)), 0) AS reserved_usd,
+                coalesce(sum(least(coalesce(s.charged_tokens, 0), s.tokens)), 0) AS reserved_tokens,
                 count(*) FILTER (WHERE coalesce(s.usd, s.charged_usd) IS NULL OR s.accuracy = 'at-least') AS unknown_calls
             FROM ended s WHERE (a.period IS NULL OR s.at >= a.period_start)
                 AND COALESCE(a.id = ANY (string_to_array(s.budgets, ' ')), a.period IS NULL)) AS late

@@ -141,7 +141,8 @@ internal sealed class SqliteBudgetStore(IUnitOfWorkFactory units) : BudgetStore(
                 ? budget with
                 {
                     Spent = budget.Spent.Plus(Spent),
-                    Reserved = budget.Reserved.Minus(Charged),
+                    // The unused part of the estimate stays reserved until it is settled, or the stored sums could exceed the limit.
+                    Reserved = budget.Reserved.Minus(Charged).Plus(Charged.Minus(Spent)),
                     UnknownCalls = budget.UnknownCalls + (IsUnknown ? 1 : 0),
                 }
                 : budget;

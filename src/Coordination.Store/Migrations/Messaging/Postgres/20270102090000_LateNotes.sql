@@ -24,6 +24,7 @@ BEGIN
 END $$;
 
 -- A charge counts the calls that the step's run and its descendants have ended, although the ledger has not settled them yet.
+-- The unused part of an estimate stays reserved until then, or the stored sums could exceed the limit.
 DO $$ BEGIN EXECUTE (SELECT replace(pg_get_functiondef(p.oid), prosrc, replace(prosrc,
     $s$FROM coordination.budget b WHERE b.id = ANY (covering)) AS judged$s$,
     $s$FROM (WITH RECURSIVE tree (id) AS (
@@ -35,7 +36,8 @@ DO $$ BEGIN EXECUTE (SELECT replace(pg_get_functiondef(p.oid), prosrc, replace(p
             a.reserved_usd - late.reserved_usd AS reserved_usd, a.reserved_tokens - late.reserved_tokens AS reserved_tokens
         FROM coordination.budget a CROSS JOIN LATERAL (
             SELECT coalesce(sum(coalesce(s.usd, s.charged_usd)), 0) AS spent_usd, coalesce(sum(coalesce(s.tokens, s.charged_tokens)), 0) AS spent_tokens,
-                coalesce(sum(s.charged_usd), 0) AS reserved_usd, coalesce(sum(s.charged_tokens), 0) AS reserved_tokens,
+                coalesce(sum(least(coalesce(s.charged_usd, 0), s.usd)), 0) AS reserved_usd,
+                coalesce(sum(least(coalesce(s.charged_tokens, 0), s.tokens)), 0) AS reserved_tokens,
                 count(*) FILTER (WHERE coalesce(s.usd, s.charged_usd) IS NULL OR s.accuracy = 'at-least') AS unknown_calls
             FROM ended s WHERE (a.period IS NULL OR s.at >= a.period_start)
                 AND COALESCE(a.id = ANY (string_to_array(s.budgets, ' ')), a.period IS NULL)) AS late
