@@ -12,6 +12,7 @@ internal sealed record RecordedError(JsonElement? Thrown, bool IsUnexplained)
     private const int MaxBytes = 32 * 1024;
     private const int MaxMessage = 2_000;
     private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
+    private static readonly string[] SecretNames = ["header", "cookie", "auth", "token", "secret", "password", "apikey"];
 
     public static RecordedError? Read(byte[]? json) =>
         json is null ? null : JsonSerializer.Deserialize<RecordedError>(json, JsonSerializerOptions.Web);
@@ -73,7 +74,11 @@ internal sealed record RecordedError(JsonElement? Thrown, bool IsUnexplained)
         from property in type.GetProperties()
         let backing = property.DeclaringType!.GetField($"<{property.Name}>k__BackingField", Private)
         where backing is not null && IsSimple(Nullable.GetUnderlyingType(backing.FieldType) ?? backing.FieldType)
+        where !MayBeSecret(property)
         select (property.Name, backing);
+
+    private static bool MayBeSecret(PropertyInfo property) =>
+        !property.PropertyType.IsValueType && SecretNames.Any(name => property.Name.Contains(name, StringComparison.OrdinalIgnoreCase));
 
     private static bool IsSimple(Type type) =>
         Type.GetTypeCode(type) is not (TypeCode.Object or TypeCode.DBNull or TypeCode.Double or TypeCode.Single)

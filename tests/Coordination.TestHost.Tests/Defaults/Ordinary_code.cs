@@ -82,6 +82,19 @@ public sealed class Ordinary_code
     }
 
     [Fact]
+    public async Task Does_not_record_a_credential_that_its_exception_holds()
+    {
+        var run = await RunAsync(async context =>
+        {
+            var failure = await Should.ThrowAsync<EffectFailure>(() => context.Read("seats", null, _ => Call("seats", new SoldOut(3))));
+            await context.SleepAsync(TimeSpan.FromHours(1), Token);
+            return ((SoldOut)failure.InnerException!).AccessToken ?? "omitted";
+        });
+
+        run.Outputs.Values.Single().GetString().ShouldBe("omitted");
+    }
+
+    [Fact]
     public async Task Finds_the_class_the_text_and_the_data_of_its_exception_also_in_a_replay()
     {
         var run = await RunAsync(async context =>
@@ -230,6 +243,8 @@ public sealed class Ordinary_code
     private sealed class SoldOut(int seats) : Exception($"Only {seats} are left.")
     {
         public int Seats { get; } = seats;
+
+        public string? AccessToken { get; } = "secret";
     }
 
     private sealed class Shopkeeper(Code code) : IAgent<Job, string>
