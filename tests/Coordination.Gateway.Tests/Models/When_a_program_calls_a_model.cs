@@ -60,21 +60,23 @@ public sealed class When_a_program_calls_a_model(ModelHosts hosts) : IClassFixtu
     [MemberData(nameof(Formats))]
     public async Task A_cancelled_stream_replays_the_words_that_had_arrived(string sdk, string format)
     {
-        var host = await HostAsync(
-            sdk,
-            _ => Reply.Text("One two three") with { BeforeWord = (index, stop) => Task.Delay(index < 2 ? 0 : Timeout.Infinite, stop) }
-        );
+        var (answer, requests) = ("", 0);
+        // On a busy machine, the agent's time limit can expire before both words have arrived.
+        for (var seconds = 1; seconds <= 9 && answer != "One two"; seconds *= 3)
+        {
+            var host = await HostAsync(
+                sdk,
+                _ => Reply.Text("One two three") with { BeforeWord = (index, stop) => Task.Delay(index < 2 ? 0 : Timeout.Infinite, stop) }
+            );
+            var question = new Question(format, Streams: true, Seconds: seconds);
 
-        var run = await host.Test.Runs.SubmitAsync(
-            Impatient,
-            new(format, Streams: true),
-            null,
-            plan => plan.Within(TimeSpan.FromDays(1)),
-            Token
-        );
+            var run = await host.Test.Runs.SubmitAsync(Impatient, question, null, plan => plan.Within(TimeSpan.FromDays(1)), Token);
 
-        (await host.Test.RunToEndAsync(run, Token)).Value.ShouldBe("One two");
-        host.Requests.Length.ShouldBe(1);
+            (answer, requests) = ((await host.Test.RunToEndAsync(run, Token)).Value, host.Requests.Length);
+            "One two".ShouldStartWith(answer);
+        }
+
+        (answer, requests).ShouldBe(("One two", 1));
     }
 
     [Theory]
@@ -246,5 +248,5 @@ public sealed class When_a_program_calls_a_model(ModelHosts hosts) : IClassFixtu
 
     private sealed record Line(string Text);
 
-    private sealed record Question(string Format, bool Streams, string Backend = "main", bool Catches = false);
+    private sealed record Question(string Format, bool Streams, string Backend = "main", bool Catches = false, int Seconds = 1);
 }

@@ -13,6 +13,7 @@ class Question(Model):
     streams: bool
     backend: str = "main"
     catches: bool = False
+    seconds: int = 1
 
 
 class Line(Model):
@@ -81,7 +82,7 @@ async def impatient(question: Question, ctx: Context) -> str:
     # Loading a client takes seconds on a busy machine, and must not use up the limit.
     import_module("anthropic.resources" if question.format == "messages" else "openai.resources")
     try:
-        async with ctx.timeout("answer", 2):
+        async with ctx.timeout("answer", question.seconds):
             async for word in words(question, ctx, [{"role": "user", "content": "Why?"}]):
                 answer += word
     except TimeoutError:

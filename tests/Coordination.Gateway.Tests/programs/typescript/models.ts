@@ -37,7 +37,7 @@ const asker = agent('asker.v1', { input: Question, keepPrompts: true }, async (q
 const impatient = agent('impatient.v1', { input: Question }, async (question, ctx) => {
   let answer = ''
   try {
-    await ctx.timeout('answer', 1000, async () => {
+    await ctx.timeout('answer', question.seconds * 1000, async () => {
       for await (const word of words({ ...question, usesHelper: false }, ctx, WHY)) answer += word
     })
   } catch (error) {

@@ -7,6 +7,7 @@ export const Question = z.object({
   /** The `stream` helpers of `openai` start after a real timer, so they must not race. */
   usesHelper: z.boolean().default(true),
   catches: z.boolean().default(false),
+  seconds: z.number().default(1),
 })
 export type Question = z.infer<typeof Question>
 
