@@ -86,7 +86,7 @@ def test_a_tool_that_is_not_wrapped_stops_the_step_before_a_replay_runs_it_again
 
 
 def test_an_unwrapped_transfer_of_money_is_not_mistaken_for_a_handoff() -> None:
-    transfer = agents.function_tool(send_mail, name_override="transfer_money")
+    transfer = agents.function_tool(send_mail, name_override="transfer_to_iban")
     teller = CLERK.clone(name="teller", tools=[transfer])
     reception = CLERK.clone(name="reception", tools=[], handoffs=[teller])
 
@@ -95,12 +95,26 @@ def test_an_unwrapped_transfer_of_money_is_not_mistaken_for_a_handoff() -> None:
         await agents.Runner.run(reception, job.text)
         await ctx.sleep(3600)
 
-    models = {"local": [ToolCall("transfer_to_teller", {}), ToolCall("transfer_money", {"text": "5 EUR"}), "Done."]}
+    models = {"local": [ToolCall("transfer_to_teller", {}), ToolCall("transfer_to_iban", {"text": "5"}), "Done."]}
     with (
         TestHost([bank], defaults="0.6", models=models, replay=False) as host,  # type: ignore[arg-type]
-        pytest.raises(RunFailed, match="'transfer_money' has run outside the journal"),
+        pytest.raises(RunFailed, match="'transfer_to_iban' has run outside the journal"),
     ):
         host.run_to_end(host.submit(bank, Job()))
+
+
+def test_a_handoff_with_a_name_of_its_own_is_no_unrecorded_work() -> None:
+    teller = CLERK.clone(name="teller", tools=[])
+    teller.handoffs = [agents.handoff(teller, tool_name_override="escalate")]
+
+    @agent("bank.v1")
+    async def bank(job: Job, ctx: Context) -> str:
+        result = await agents.Runner.run(teller, job.text)
+        await ctx.sleep(3600)
+        return str(result.final_output)
+
+    with TestHost([bank], defaults="0.6", models={"local": [ToolCall("escalate", {}), "Done."]}) as host:
+        assert host.run_to_end(host.submit(bank, Job())) == "Done."
 
 
 def test_a_tool_can_be_declared_harmless() -> None:

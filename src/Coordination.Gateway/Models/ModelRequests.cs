@@ -69,8 +69,7 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
             .Select(tool => tool.Name);
         var unwrapped = tools
             .Intersect(wire.Options().Tools?.Select(tool => tool.Name) ?? [])
-            .Except([.. harmless, .. request.Json.Texts("wrappedTools")])
-            .Where(name => !IsHandoff(name));
+            .Except([.. harmless, .. request.Json.Texts("wrappedTools")]);
         foreach (var name in unwrapped.Select(name => Text.Bounded(name, 100)))
         {
             request.Execution.Unrecorded.Repeated(
@@ -79,10 +78,6 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
             );
         }
     }
-
-    /// <summary>A request does not say which of its tools are handoffs, so this goes by the frameworks' default names.</summary>
-    private static bool IsHandoff(string tool) =>
-        tool.StartsWith("transfer_to_", StringComparison.Ordinal) || tool.StartsWith("transfer_back_to_", StringComparison.Ordinal);
 
     private async Task<string> CallAsync(RemoteRequest request)
     {

@@ -88,13 +88,13 @@ internal sealed class OpenToolCalls(RemoteExecution execution)
         var reported = prompt
             .SelectMany(message => message.Contents)
             .OfType<FunctionResultContent>()
-            .Select(result => result.CallId)
-            .ToHashSet();
+            .ToLookup(result => result.CallId, result => result.Result as string ?? "", StringComparer.Ordinal);
         lock (gate)
         {
             var answered = unmatchedBefore.Where(call => reported.Contains(call.Key.CallContent.CallId)).ToList();
             answered.ForEach(call => unmatchedBefore.Remove(call.Key));
-            return [.. answered.Where(call => call.Value == Unmatched - 1).Select(call => call.Key.CallContent.Name)];
+            var calls = answered.Where(call => call.Value == Unmatched - 1).Select(call => call.Key.CallContent);
+            return [.. calls.Where(call => !Handoffs.Is(call, reported[call.CallId].Last())).Select(call => call.Name)];
         }
     }
 
