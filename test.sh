@@ -140,6 +140,7 @@ fi
 
 results=$PWD/artifacts/test-results
 run=$PWD/artifacts/bin/Coordination.TestRun/release/Coordination.TestRun
+templates=$PWD/src/Coordination.Host/Projects/Templates
 python=${COORDINATION_PYTHON:-$PWD/artifacts/python/bin/python}
 sdk_node=${COORDINATION_NODE:-$PWD/artifacts/node/bin/node}
 # The SDKs' tests start the command dozens of times, and this copy has the assemblies that were compiled ahead of time.
@@ -306,6 +307,9 @@ check_python() (
     step python-format "$python" -m ruff format --check
     step python-lint "$python" -m ruff check
     step python-types "$python" -m mypy
+    step template-format "$python" -m ruff format --check --no-cache --config pyproject.toml "$templates/python"
+    step template-lint "$python" -m ruff check --no-cache --config pyproject.toml "$templates/python"
+    step template-types env MYPYPATH=src "$python" -m mypy "$templates/python"
     # The programs of releases are never edited, so only their types are checked.
     for program in ../../tests/Coordination.Compatibility.Tests/Programs/*/python; do
         step released-python-types env MYPYPATH=src "$python" -m mypy "$program"
@@ -322,8 +326,8 @@ check_typescript() (
     step typescript-types npm run check
     step typescript-lint npm run lint
     step programs-types node_modules/.bin/tsc --project "$programs"
-    step programs-lint node_modules/.bin/oxlint --deny-warnings --config .oxlintrc.json "$programs"
-    step programs-format node_modules/.bin/prettier --check --config .prettierrc.json "$programs"
+    step programs-lint node_modules/.bin/oxlint --deny-warnings --config .oxlintrc.json "$programs" "$templates/typescript"
+    step programs-format node_modules/.bin/prettier --check --config .prettierrc.json "$programs" "$templates/typescript"
     step released-typescript-types node_modules/.bin/tsc --project ../../tests/Coordination.Compatibility.Tests/Programs
     cd ../../samples/Refunds
     step refunds-packages npm ci --no-audit --no-fund

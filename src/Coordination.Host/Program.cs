@@ -1,3 +1,6 @@
+using Coordination.Gateway;
 using Coordination.Host.CommandLine;
 
-return await CoordinationCommand.RunAsync(args, Terminal.OfThisProcess(), CancellationToken.None);
+return args is [ProcessGuard.Argument, var lifeline, var reports, _, ..] && OperatingSystem.IsLinux()
+    ? await ProcessGuard.RunAsync(lifeline, reports, args[3..])
+    : await CoordinationCommand.RunAsync(args, Terminal.OfThisProcess(), CancellationToken.None);

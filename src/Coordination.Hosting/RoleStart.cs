@@ -13,6 +13,7 @@ internal sealed partial class RoleStart(
     StoreDatabase database,
     SchemaMigrator migrator,
     TeamStore teams,
+    IHostApplicationLifetime application,
     TimeProvider time,
     ILogger<RoleStart> logger
 ) : IHostedLifecycleService
@@ -33,23 +34,26 @@ internal sealed partial class RoleStart(
             return;
         }
 
-        var (reported, reportedAt) = ("", 0L);
-        while (await Detached.Run(() => ObstacleAsync(cancellationToken)) is { } obstacle)
+        var (reported, reportedAt) = ("it has not answered yet", 0L);
+        try
         {
-            if (obstacle != reported || time.GetElapsedTime(reportedAt) >= Reminder)
+            while (await Detached.Run(() => ObstacleAsync(cancellationToken)) is { } obstacle)
             {
-                Waiting(logger, database.Name, obstacle);
-                (reported, reportedAt) = (obstacle, time.GetTimestamp());
-            }
+                if (obstacle != reported || time.GetElapsedTime(reportedAt) >= Reminder)
+                {
+                    Waiting(logger, database.Name, obstacle);
+                    (reported, reportedAt) = (obstacle, time.GetTimestamp());
+                }
 
-            await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (cancellationToken.IsCancellationRequested)
-            {
-                throw new OperationCanceledException(
-                    $"The program was stopped while Coordination was waiting for the {database.Name}: {obstacle}.",
-                    cancellationToken
-                );
+                await Task.Delay(Pause, time, cancellationToken);
             }
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            var message = $"The program was stopped while Coordination was waiting for the {database.Name}: {reported}.";
+            throw application.ApplicationStopping.IsCancellationRequested
+                ? new StoppedAtStartException(message, cancellationToken).ExitingIfUnhandled()
+                : new OperationCanceledException(message, cancellationToken);
         }
     }
 

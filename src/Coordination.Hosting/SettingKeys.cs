@@ -6,7 +6,7 @@ namespace Coordination.Hosting;
 internal static class SettingKeys
 {
     // The tool reads the same environment and the same appsettings.json.
-    private static readonly string[] OfTool = ["Urls", "LogFormat", "Monitor", "Worker", "Mcp"];
+    private static readonly string[] OfTool = ["Urls", "LogFormat", "Monitor", "Worker", "Gateway", "Mcp"];
 
     public static IReadOnlyList<string> OfApplication { get; } =
     [

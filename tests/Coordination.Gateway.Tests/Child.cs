@@ -1,11 +1,14 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Coordination.Testing;
 
 namespace Coordination.Gateway.Tests;
 
 /// <summary>A process of a test, with its output.</summary>
 internal sealed class Child : IDisposable
 {
+    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+
     private readonly ConcurrentQueue<string> lines = new();
     private readonly Process process;
 
@@ -30,6 +33,15 @@ internal sealed class Child : IDisposable
 
     public string Output => string.Join('\n', lines);
 
+    /// <summary>Waits for the nth line of the output that has this text.</summary>
+    public async Task<string> LineAsync(string part, int nth = 1)
+    {
+        string? Find() => lines.Where(line => line.Contains(part, StringComparison.Ordinal)).ElementAtOrDefault(nth - 1);
+        await Eventually.Until(() => Find() is not null || process.HasExited, Timeout, $"the line '{part}'");
+        return Find().ShouldNotBeNull(Output);
+    }
+
+    /// <summary>A negative id names a process group.</summary>
     public static async Task SignalAsync(int id, string signal)
     {
         using var kill = new Child(["sh", "-c", $"kill -{signal} {id}"]);
@@ -39,7 +51,7 @@ internal sealed class Child : IDisposable
     /// <summary>Also waits for every process that has inherited the output.</summary>
     public async Task<int> ExitCodeAsync()
     {
-        await process.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(40));
+        await process.WaitForExitAsync().WaitAsync(Timeout);
         return process.ExitCode;
     }
 

@@ -27,6 +27,9 @@ internal sealed record Sdk(string Name, string[] Interpreter, string[] Agents, s
             ["typescript ai messages"] = [.. TypeScript("frameworks/with-ai.ts"), "messages"],
         };
 
+    /// <summary>The command that serves <c>errand.v1</c>, which freezes, crashes or starts subprocesses.</summary>
+    public string[] Errands => Name == "python" ? Python("errands.py") : TypeScript("errands.ts");
+
     public static TheoryData<string> Names => [.. All.Select(sdk => sdk.Name)];
 
     public static Sdk Named(string name) => All.Single(sdk => sdk.Name == name);

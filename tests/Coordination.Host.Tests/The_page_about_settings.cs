@@ -14,6 +14,7 @@ public sealed class The_page_about_settings
     [InlineData("Who may send what", typeof(GuardOptions))]
     [InlineData("HTTP API", typeof(ApiSettings))]
     [InlineData("Settings", typeof(NotificationSettings), "operating/notifications.md")]
+    [InlineData("Settings", typeof(Gateway.GatewaySettings), "operating/gateway.md")]
     public void Names_every_member(string heading, Type options, string page = "reference/settings.md")
     {
         var part = Page(page).Split("\n## ").Single(one => one.StartsWith($"{heading}\n", StringComparison.Ordinal));

@@ -65,6 +65,23 @@ public sealed class An_existing_service(An_existing_service.Built shop) : IClass
         }
     }
 
+    [Fact]
+    public async Task Exits_normally_at_SIGTERM_while_it_waits_for_its_tables()
+    {
+        using var worker = shop.Start(
+            "--call=builder",
+            "--guest=before",
+            "--Coordination:Role=Client",
+            "--Logging:LogLevel:Coordination.Hosting=Information",
+            $"--ConnectionStrings:coordination-database={await (await TestServers.Postgres(Cancel)).NewDatabaseAsync(ct: Cancel)}"
+        );
+        await Eventually.Until(() => worker.Output.Contains("tables are missing"), TimeSpan.FromMinutes(2), "the wait", Cancel);
+
+        using var kill = OtherProgram.Start(Checkout.Root, new Dictionary<string, string>(), "sh", "-c", $"kill -TERM {worker.Id}");
+
+        (await worker.EndAsync(Cancel)).ShouldNotContain("   at ");
+    }
+
     /// <summary>The commits are those of the application's row, and of the run's transition with the event.</summary>
     [Theory, Trait("req", "IDM-03")]
     [InlineData("E2:1")]

@@ -35,6 +35,8 @@ internal sealed class OtherProgram : IDisposable
         process.BeginErrorReadLine();
     }
 
+    public int Id => process.Id;
+
     public bool HasEnded => process.HasExited;
 
     public string Output

@@ -99,6 +99,7 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
                         "Any_program_in_an_SDK",
                         "Any_ordinary_code",
                         "When_a_process_fails_around_a_call",
+                        "When_a_process_gets_a_signal",
                         "What_the_gateway_costs"
                     )
                     .With(TestSize.Variable, "2000"),

@@ -27,6 +27,8 @@ class ScriptedGateway:
     async def activate(self, **message: Any) -> Any:
         """Open an activation, and return the requests of the one batch that ends it."""
         self.send(**message)
+        if message["type"] == "start":
+            assert await self.read() == {"type": "started", "scope": message["scope"]}
         batch = await self.read()
         assert (batch["scope"], batch.get("ends")) == (message["scope"], True)
         return batch["requests"]

@@ -2,6 +2,7 @@
 
 import { PermanentFailure } from './errors.ts'
 import type { JsonObject } from './json.ts'
+import { logError } from './log.ts'
 
 /** A shorter timer fires before its step is suspended, or soon enough after that for the gateway to notice. */
 const LONG_TIMER_MS = 1000
@@ -86,7 +87,7 @@ export class Guards {
   endScope(isStep: boolean, openOp: string | undefined): void {
     for (const reason of this.unhandled.values()) {
       if (isStep) throw reason
-      console.error('The function of an effect has left a rejection unhandled.', reason)
+      logError('The function of an effect has left a rejection unhandled.', reason)
     }
     const [name] = this.unawaited.values()
     const abandoned = openOp && !this.hasLosers && `The agent returned while ctx.${openOp} was still open. ${AWAIT_ALL}`

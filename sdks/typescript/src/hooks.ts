@@ -1,4 +1,4 @@
-// Tells a scope's guards about the timers, the races and the unhandled rejections of its code.
+// Tells a scope's guards about the timers, the races and the unhandled errors of its code.
 
 import { createHook } from 'node:async_hooks'
 import type { Guards, Timer } from './guards.ts'
@@ -15,7 +15,7 @@ export function installHooks(): void {
       if (type === 'Timeout') activeScope()?.guards.timerStarted(resource as Timer)
     },
   }).enable()
-  divertRejections()
+  divertErrors()
   watchRaces()
   installObservers()
 }
@@ -36,14 +36,20 @@ function watchRaces(): void {
 }
 
 /**
- * One step's rejection must not end the process with all other steps, and the end of an execution rejects promises that
+ * One step's error must not end the process with all other steps, and the end of an execution rejects promises that
  * its code has not awaited yet. A listener would not do: it cannot keep the event from others, such as a test runner's.
  */
-function divertRejections(): void {
+function divertErrors(): void {
   const owners = new WeakMap<object, Guards>()
   const emit = process.emit.bind(process) as (event: string, ...args: unknown[]) => boolean
   process.emit = ((event: string, ...args: unknown[]) => {
     if (event === 'rejectionHandled' && owners.get(args[0] as object)?.unhandled.delete(args[0] as object)) return true
+    const thrower = event === 'uncaughtException' && activeScope()
+    // Under the old defaults, a program's own listener still decides.
+    if (thrower && (thrower.hasNewDefaults || process.listenerCount(event) === 0)) {
+      thrower.failInCallback(args[0])
+      return true
+    }
     const guards = event === 'unhandledRejection' && activeScope()?.guards
     if (!guards) return emit(event, ...args)
     const [reason, promise] = args as [unknown, object]

@@ -68,4 +68,5 @@ export type GatewayMessage =
   | { type: 'abort'; scope: number }
   | { type: 'end'; scope: number; reason: 'finished' | 'cancelled' | 'suspended' }
   | Greeting
+  | { type: 'ping' }
   | { type: 'bye' }

@@ -8,6 +8,7 @@ import { CoordinationError, PermanentFailure, Suspended } from './errors.ts'
 import { Aborted, callFacts, fromWire, toWire, Unrecordable } from './failures.ts'
 import { AWAIT_ALL, Guards } from './guards.ts'
 import { encode, INEXACT, type JsonObject } from './json.ts'
+import { logError } from './log.ts'
 import type { CallMessage, DeliverMessage, StartMessage } from './protocol.ts'
 import { UnrecordedWork } from './unrecorded.ts'
 
@@ -126,6 +127,7 @@ export class Scope {
   #inActivation = false
   #flushing = false
   #silent = false
+  #hasReturned = false
   #expectsNoCall = false
   #outcome: { value: unknown } | { error: unknown } | undefined
 
@@ -151,9 +153,10 @@ export class Scope {
     this.#openActivation()
     void this.#inside(async () => {
       try {
-        this.#outcome = { value: (await code()) ?? null }
+        const value = (await code()) ?? null
+        this.#outcome ??= { value }
       } catch (error) {
-        this.#outcome = { error }
+        this.#outcome ??= { error }
       }
       this.#flushSoon()
     })
@@ -171,6 +174,17 @@ export class Scope {
     const wire = toWire(error, this.signal)
     const facts = this.isStep ? {} : callFacts(error, wire.kind, [...this.sent.values()], this.hasNewDefaults)
     this.notify('return', { error: { ...wire, ...facts } })
+  }
+
+  /** Ends the scope with an error that one of its timers or callbacks has thrown, instead of ending the process. */
+  failInCallback(error: unknown): void {
+    if (this.#silent || this.#hasReturned || this.#outcome) {
+      return logError(`A callback of run ${this.start?.runId} has thrown after its step or call had ended.`, error)
+    }
+    // A function may go on, so no error of its callback is a certain failure.
+    const uncertain = Object.assign(new Error(`A callback has thrown ${String(error)}`), { stack: (error as Error | undefined)?.stack })
+    this.#outcome = { error: this.isStep ? error : uncertain }
+    this.#flushSoon()
   }
 
   #append(op: string, members: JsonObject): number {
@@ -271,13 +285,14 @@ export class Scope {
       this.#batch = []
       this.#outcome = { error: mistake(fault, this) }
     }
-    if (this.#outcome) this.#return(this.#outcome)
+    if (this.#outcome && !this.#hasReturned) this.#return(this.#outcome)
     this.#outcome = undefined
     this.#silent = fault !== undefined
     this.#write(`{"type":"batch","scope":${this.number},"requests":[${this.#batch.join(',')}]${this.#inActivation ? ',"ends":true' : ''}}`)
   }
 
   #return(outcome: { value: unknown } | { error: unknown }): void {
+    this.#hasReturned = true
     try {
       if ('error' in outcome) throw outcome.error
       // An agent may stop reading a stream.

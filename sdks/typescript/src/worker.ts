@@ -140,7 +140,11 @@ export class Worker {
       case 'refused':
         this.#isServing = message.type === 'welcome'
         return this.#greeting.resolve(message)
+      case 'ping':
+        return this.send({ type: 'pong' })
       case 'start':
+        // If the agent blocks the loop, the gateway must know that this step is not one of those that wait behind it.
+        this.send({ type: 'started', scope: message.scope })
         return this.#newScope(message.scope, message).run(() => this.#agents.get(message.contract)!.run(message))
       case 'call':
         return this.#call(message)

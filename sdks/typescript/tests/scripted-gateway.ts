@@ -37,6 +37,7 @@ export async function gatewayFor(code: AnyAgent | ((ctx: Context) => unknown)) {
   /** Opens an activation, and returns its requests. */
   async function activate(message: Json): Promise<Json[]> {
     send(message)
+    if (message.type === 'start' && (await read()).type !== 'started') throw new Error('Expected the acknowledgement of the start.')
     const batch = await read()
     if (!batch.ends || batch.scope !== message.scope) throw new Error(`Expected the activation's end, not ${JSON.stringify(batch)}.`)
     return batch.requests

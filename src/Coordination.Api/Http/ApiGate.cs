@@ -71,9 +71,9 @@ internal sealed class ApiGate(CoordinationApiOptions options, MonitorOptions mon
         return new ToolRefusal(RefusalCode.Internal, "The request failed. The server's log has the cause.");
     }
 
-    private static Caller LocalCaller(HttpContext http) =>
+    private Caller LocalCaller(HttpContext http) =>
         CallerRules.IsLocal(http)
-            ? CallerRules.Of(http, new Viewer(LocalUser.Name, MonitorRoles.All.ToHashSet(), Caller.Http), LocalUser.Name)
+            ? CallerRules.Of(http, new Viewer(LocalUser.Name, options.LocalRoles.ToHashSet(), Caller.Http), LocalUser.Name)
             : throw new ToolRefusal(RefusalCode.Forbidden, "This server accepts only local requests, because it has no authentication.");
 
     private async Task<Caller> AuthenticatedAsync(HttpContext http)

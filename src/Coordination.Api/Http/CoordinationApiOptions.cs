@@ -45,6 +45,9 @@ public sealed class CoordinationApiOptions
     /// <summary>Serves only this machine and gives its users every role, whatever the environment and the application's authentication.</summary>
     internal bool IsLocal { get; set; }
 
+    /// <summary>The roles of the local caller.</summary>
+    internal IReadOnlyList<MonitorRole> LocalRoles { get; set; } = MonitorRoles.All;
+
     /// <summary>Makes each of the <see cref="Entries"/> <see cref="ServedTool.IsOpen"/>, for development.</summary>
     internal bool HasOpenEntries { get; set; }
 

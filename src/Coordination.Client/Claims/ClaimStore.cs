@@ -238,6 +238,10 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
     public Task<int> ReleaseAsync(StepClaim claim, CancellationToken cancellationToken) =>
         units.ExecuteAsync(IfOwned(claim, $"owner = NULL, expires_at = {sql.Now}"), cancellationToken);
 
+    /// <summary>Ends a lease but leaves its owner, so that the takeover counts as a crash.</summary>
+    public Task<int> ExpireAsync(StepClaim claim, CancellationToken cancellationToken) =>
+        units.ExecuteAsync(IfOwned(claim, $"expires_at = {sql.Now}"), cancellationToken);
+
     /// <summary>Clears the owner of a claim that could not be renewed, but leaves its expiry. Does nothing after a takeover.</summary>
     /// <returns>False if the claim stayed locked.</returns>
     public async Task<bool> TryDisownAsync(StepClaim claim, TimeSpan wait, CancellationToken cancellationToken) =>

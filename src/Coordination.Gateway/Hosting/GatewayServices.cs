@@ -6,7 +6,7 @@ namespace Coordination.Gateway;
 /// <summary>Makes a worker of a program's agents.</summary>
 internal static class GatewayServices
 {
-    /// <summary>Adds the agents and backends of the program's <c>hello</c>. The application stops when the program asks for it.</summary>
+    /// <summary>Adds the agents and backends of the program's <c>hello</c>.</summary>
     /// <exception cref="GatewayException">The <c>hello</c> is invalid. The program has been told why.</exception>
     public static IServiceCollection AddRemoteAgents(this IServiceCollection services, ProgramConnection program)
     {
@@ -38,7 +38,7 @@ internal static class GatewayServices
         }
 
         services.AddSingleton<IRequestHandler, ConversationRequests>();
-        return services.AddHostedService(provider => new ProgramLifetime(program, provider.GetService<IHostApplicationLifetime>()));
+        return services.AddHostedService(_ => new ProgramWelcome(program));
     }
 
     /// <summary>Tells the program why its <c>hello</c> is refused, and returns the gateway's error.</summary>
@@ -61,12 +61,11 @@ internal static class GatewayServices
         services.AddSingleton(_ => backends).AddSingleton<IRequestHandler, ModelRequests>().AddSingleton<IRequestHandler, ToolRequests>();
     }
 
-    private sealed class ProgramLifetime(ProgramConnection program, IHostApplicationLifetime? application) : IHostedService
+    private sealed class ProgramWelcome(ProgramConnection program) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken)
         {
             program.Welcome();
-            _ = program.Draining.ContinueWith(_ => application?.StopApplication(), TaskScheduler.Default);
             return Task.CompletedTask;
         }
 

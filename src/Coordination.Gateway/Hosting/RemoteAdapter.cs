@@ -11,7 +11,7 @@ namespace Coordination.Gateway;
 internal sealed class RemoteAgent;
 
 /// <summary>Executes the steps of one contract in the program.</summary>
-/// <param name="program">The program.</param>
+/// <param name="program">The program that has announced the agent. A <see cref="ProgramWorker"/> may have replaced its process.</param>
 /// <param name="agent">The agent's entry in its <c>hello</c>.</param>
 internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent) : AgentAdapter
 {
@@ -147,7 +147,8 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         (context.Session.RepeatsReads, context.Session.Failures.NameOfMissing) = (true, "ctx.missing");
         (start["defaults"], context.Session.Repeated.Options) = (context.Session.Defaults.Release, RepeatOptions());
         IRequestHandler[] handlers = [OfContext, .. services.GetService<IEnumerable<IRequestHandler>>() ?? []];
-        var execution = new RemoteExecution(program, context, services, handlers, agent);
+        var current = services.GetService<ProgramWorker>()?.Program ?? program;
+        var execution = new RemoteExecution(current, context, services, handlers, agent);
         execution.Unrecorded.ThrowIfStateIsLost();
         Array.ForEach(handlers, handler => handler.Describe(execution, start));
         return RemoteScope.RunAsync(execution, start, isCall: false, cancellationToken);

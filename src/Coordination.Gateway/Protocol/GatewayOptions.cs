@@ -11,6 +11,9 @@ internal sealed record GatewayOptions
     /// <summary>The program and its arguments. If empty, the gateway waits for a program that has the <see cref="Token"/>.</summary>
     public IReadOnlyList<string> Command { get; init; } = [];
 
+    /// <summary>The command that starts a <see cref="ProcessGuard"/>; null starts the program directly.</summary>
+    public IReadOnlyList<string>? Guard { get; init; }
+
     /// <summary>A port on loopback; 0 takes a free one.</summary>
     public int Port { get; init; }
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
@@ -8,9 +7,11 @@ using System.Text.Json.Nodes;
 
 namespace Coordination.Gateway;
 
-/// <summary>The gateway's only connection to its program. It passes each batch to its scope, and is never opened again.</summary>
+/// <summary>The connection to one process of the program. It passes each batch to its scope, and is never opened again.</summary>
 internal sealed class ProgramConnection : IAsyncDisposable
 {
+    private const int InterruptedCode = 130;
+    private const int TerminatedCode = 143;
     private static readonly TimeSpan ExitTime = TimeSpan.FromSeconds(5);
 
     private readonly JsonLines lines;
@@ -18,22 +19,35 @@ internal sealed class ProgramConnection : IAsyncDisposable
     private readonly ConcurrentDictionary<long, Action<JsonElement>> scopes = new();
     private readonly TaskCompletionSource draining = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock greeting = new();
+    private readonly ProcessTree? process;
+    private readonly CancellationTokenSource ended = new();
+    private readonly Lazy<Task> closing;
+    private readonly ConcurrentQueue<TaskCompletionSource> pings = new();
     private long lastScope;
     private bool isGreeted;
     private bool isClosed;
 
-    private ProgramConnection(JsonLines lines, JsonElement hello, Process? process, Action? lost) =>
-        (this.lines, Hello, Process, this.lost) = (lines, hello, process, lost);
+    private ProgramConnection(JsonLines lines, JsonElement hello, ProcessTree? process, Action? lost)
+    {
+        (this.lines, Hello, this.process, this.lost) = (lines, hello, process, lost);
+        closing = new(CloseAsync);
+    }
 
     public JsonElement Hello { get; }
 
     /// <summary>The version of the protocol that the program speaks.</summary>
     public int Version => Hello.Count("protocol") ?? Handshake.Version;
 
-    /// <summary>Null if the gateway has not started the program.</summary>
-    public Process? Process { get; }
+    public bool HasHeartbeat => Version > 1;
 
-    /// <summary>Completes when the program asks for a graceful shutdown.</summary>
+    public UnstartedSteps Unstarted { get; } = new();
+
+    public bool HasScopes => !scopes.IsEmpty;
+
+    /// <summary>Fires when the program is gone, so that none of its calls will return.</summary>
+    public CancellationToken Ended => ended.Token;
+
+    /// <summary>Completes when the program or its launcher asks for a graceful shutdown.</summary>
     public Task Draining => draining.Task;
 
     /// <summary>Takes the messages of other types. It must not block.</summary>
@@ -60,22 +74,21 @@ internal sealed class ProgramConnection : IAsyncDisposable
 
         var (address, token) = ((IPEndPoint)listener.LocalEndpoint, options.Token ?? RandomNumberGenerator.GetHexString(64));
         options.Listening?.Invoke(address);
-        var process = options.Command.Count == 0 ? null : ProgramProcess.Start(options, address, token);
+        var started = options.Command.Count == 0 ? null : ProgramProcess.Start(options, address, token);
         try
         {
             var accepting = AcceptAsync(listener, token, options.ConnectTimeout, cancellationToken);
-            if (process is not null && await Task.WhenAny(accepting, process.WaitForExitAsync(CancellationToken.None)) != accepting)
+            if (started is not null && await Task.WhenAny(accepting, started.Exited) != accepting)
             {
-                throw new GatewayException($"The program has exited with code {process.ExitCode} before it served any agent.");
+                throw ProgramProcess.EarlyExit(options, started);
             }
 
             var (lines, hello) = await accepting;
-            return new ProgramConnection(lines, hello, process, options.Lost);
+            return new ProgramConnection(lines, hello, started, options.Lost);
         }
-        catch when (process is not null)
+        catch when (started is not null)
         {
-            await ProgramProcess.EndAsync(process, cancellationToken.IsCancellationRequested ? TimeSpan.Zero : ExitTime);
-            process.Dispose();
+            await ProgramProcess.EndAsync(started, cancellationToken.IsCancellationRequested ? TimeSpan.Zero : ExitTime);
             throw;
         }
     }
@@ -142,20 +155,45 @@ internal sealed class ProgramConnection : IAsyncDisposable
         return scope;
     }
 
-    public void Forget(long scope) => scopes.TryRemove(scope, out _);
+    public void Forget(long scope)
+    {
+        scopes.TryRemove(scope, out _);
+        Unstarted.Remove(scope);
+    }
 
-    public async ValueTask DisposeAsync()
+    /// <summary>Completes when the program's event loop has answered.</summary>
+    public Task PingAsync()
+    {
+        var ping = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        pings.Enqueue(ping);
+        Send(new JsonObject { ["type"] = "ping" });
+        return ping.Task;
+    }
+
+    /// <summary>Treats the program as crashed, unless the connection is already closed.</summary>
+    public void Lose(string cause)
+    {
+        if (!Interlocked.Exchange(ref isClosed, true))
+        {
+            Loss = cause;
+            lost?.Invoke();
+        }
+    }
+
+    /// <summary>Ends the program. Every call returns when its processes are gone.</summary>
+    public ValueTask DisposeAsync() => new(closing.Value);
+
+    private async Task CloseAsync()
     {
         if (!Interlocked.Exchange(ref isClosed, true))
         {
             Send(new JsonObject { ["type"] = "bye" });
         }
 
+        var ending = process is null ? Task.CompletedTask : ProgramProcess.EndAsync(process, Loss is null ? ExitTime : TimeSpan.Zero);
         await lines.DisposeAsync();
-        if (Process is not null)
-        {
-            await ProgramProcess.EndAsync(Process, Loss is null ? ExitTime : TimeSpan.Zero);
-        }
+        await ending;
+        await ended.CancelAsync();
     }
 
     private async Task ReadAsync()
@@ -180,7 +218,14 @@ internal sealed class ProgramConnection : IAsyncDisposable
         switch (message.Text("type"))
         {
             case "batch":
+                Unstarted.Remove(message.Number("scope") ?? 0);
                 scopes.GetValueOrDefault(message.Number("scope") ?? 0)?.Invoke(message);
+                break;
+            case "started":
+                Unstarted.Remove(message.Number("scope") ?? 0);
+                break;
+            case "pong" when pings.TryDequeue(out var ping):
+                ping.SetResult();
                 break;
             case "drain":
                 draining.TrySetResult();
@@ -191,22 +236,37 @@ internal sealed class ProgramConnection : IAsyncDisposable
         }
     }
 
-    /// <summary>A process that the program has forked can keep the socket open.</summary>
+    /// <summary>
+    /// The process that exits may be a launcher, whose program must drain. It may also be the program, whose fork keeps the socket open. An SDK handles
+    /// SIGINT and SIGTERM, so only a launcher dies of them. After any other exit, the program must show that it lives.
+    /// </summary>
     private async Task WatchProcessAsync()
     {
-        if (Process is not null)
+        if (process is null)
         {
-            await Process.WaitForExitAsync();
-            Lose($"The program has exited with code {Process.ExitCode}.");
+            return;
+        }
+
+        if (await Task.WhenAny(process.Terminated, process.Exited) == process.Terminated)
+        {
+            draining.TrySetResult();
+        }
+
+        var code = await process.Exited;
+        if (code is InterruptedCode or TerminatedCode || (HasHeartbeat && await AnswersAsync()))
+        {
+            draining.TrySetResult();
+        }
+        else
+        {
+            Lose($"The program has exited with code {code}.");
         }
     }
 
-    private void Lose(string cause)
+    private async Task<bool> AnswersAsync()
     {
-        if (!Interlocked.Exchange(ref isClosed, true))
-        {
-            Loss = cause;
-            lost?.Invoke();
-        }
+        var pong = PingAsync();
+        await pong.WaitAsync(ExitTime, Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return pong.IsCompleted;
     }
 }

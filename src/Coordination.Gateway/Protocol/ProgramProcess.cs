@@ -4,7 +4,7 @@ using System.Net;
 
 namespace Coordination.Gateway;
 
-/// <summary>Starts and ends the program's process.</summary>
+/// <summary>Starts the program with its environment.</summary>
 internal static class ProgramProcess
 {
     /// <summary>The variables with the gateway's logins and provider keys, which the program does not inherit.</summary>
@@ -18,13 +18,12 @@ internal static class ProgramProcess
     ];
 
     /// <exception cref="GatewayException">The command cannot be executed.</exception>
-    public static Process Start(GatewayOptions options, IPEndPoint address, string token)
+    public static ProcessTree Start(GatewayOptions options, IPEndPoint address, string token)
     {
         var start = new ProcessStartInfo(options.Command[0], options.Command.Skip(1))
         {
             WorkingDirectory = options.WorkingDirectory,
-            RedirectStandardOutput = options.Output is not null,
-            RedirectStandardError = options.Output is not null,
+            UseShellExecute = false,
         };
         foreach (var name in start.Environment.Keys.Where(IsHidden).ToList())
         {
@@ -40,46 +39,33 @@ internal static class ProgramProcess
         start.Environment[GatewayOptions.TokenVariable] = token;
         try
         {
-            var process = Process.Start(start)!;
-            if (options.Output is { } output)
-            {
-                Forward(process, output);
-            }
-
-            return process;
+            return new ProcessTree(start, options.Guard, options.Output);
         }
         catch (Exception error) when (error is Win32Exception or InvalidOperationException)
         {
-            throw new GatewayException($"The program '{options.Command[0]}' cannot be started. {error.Message}", error);
+            throw NotStarted(options, error);
         }
     }
 
-    /// <summary>Gives the process time to exit, and then kills it.</summary>
-    public static async Task EndAsync(Process process, TimeSpan patience)
+    /// <summary>Returns the error for a program that has ended before its <c>hello</c>.</summary>
+    public static GatewayException EarlyExit(GatewayOptions options, ProcessTree process) =>
+        process.Exited.Exception?.InnerException is { } error
+            ? NotStarted(options, error)
+            : new GatewayException($"The program has exited with code {process.Exited.Result} before it served any agent.");
+
+    /// <summary>Gives the program time to exit, and then kills it and its descendants.</summary>
+    public static async Task EndAsync(ProcessTree process, TimeSpan timeout)
     {
-        await process.WaitForExitAsync().WaitAsync(patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!process.HasExited)
-        {
-            process.Kill(entireProcessTree: true);
-        }
+        // If its launcher has exited before, the program is one of the orphans.
+        await (process.Exited.IsCompleted ? process.Emptied : process.Exited)
+            .WaitAsync(timeout)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await process.DisposeAsync();
     }
+
+    private static GatewayException NotStarted(GatewayOptions options, Exception error) =>
+        new($"The program '{options.Command[0]}' cannot be started. {error.Message}", error);
 
     private static bool IsHidden(string name) =>
         Array.Exists(HiddenPrefixes, prefix => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase));
-
-    private static void Forward(Process process, Action<string> output)
-    {
-        process.OutputDataReceived += Receive;
-        process.ErrorDataReceived += Receive;
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
-
-        void Receive(object sender, DataReceivedEventArgs line)
-        {
-            if (line.Data is { } text)
-            {
-                output(text);
-            }
-        }
-    }
 }

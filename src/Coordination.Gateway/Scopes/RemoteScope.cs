@@ -58,9 +58,15 @@ internal sealed class RemoteScope
     public static async Task<JsonElement> RunAsync(RemoteExecution execution, JsonObject opening, bool isCall, CancellationToken stop)
     {
         var scope = new RemoteScope(execution, isCall, stop);
+        if (!isCall)
+        {
+            execution.Program.Unstarted.Add(scope.Id, stop);
+        }
+
         var hold = scope.scheduler?.HoldActivation();
         scope.queue.Post(() => scope.Begin(new Activation(opening, After: 0, hold)));
         using var stopping = stop.UnsafeRegister(_ => scope.queue.Post(scope.Stop), null);
+        using var ending = execution.Program.Ended.UnsafeRegister(_ => scope.queue.Post(scope.Stop), null);
         return await scope.result.Task;
     }
 

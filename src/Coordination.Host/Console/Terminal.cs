@@ -17,6 +17,9 @@ internal sealed record Terminal(TextReader In, TextWriter Out, TextWriter Error)
     /// <summary>Folder of the optional <c>appsettings.json</c>; null: none is read.</summary>
     public string? Folder { get; init; }
 
+    /// <summary>The command that starts this program again; null if it runs inside another one.</summary>
+    public IReadOnlyList<string>? OwnCommand { get; init; }
+
     public static Terminal OfThisProcess() =>
         new(Console.IsInputRedirected ? Piped() : Console.In, Console.Out, Console.Error)
         {
@@ -29,6 +32,10 @@ internal sealed record Terminal(TextReader In, TextWriter Out, TextWriter Error)
                     .Select(entry => KeyValuePair.Create((string)entry.Key, (string?)entry.Value))
             ),
             Folder = Directory.GetCurrentDirectory(),
+            OwnCommand =
+                Path.GetFileNameWithoutExtension(System.Environment.ProcessPath) == "dotnet"
+                    ? [System.Environment.ProcessPath!, System.Environment.GetCommandLineArgs()[0]]
+                    : [System.Environment.ProcessPath!],
         };
 
     /// <summary>

@@ -1,67 +1,65 @@
-using System.Text.Json;
-using Coordination.Api;
 using Coordination.Gateway;
 using Coordination.Host.CommandLine;
-using Coordination.Host.Logging;
 using Coordination.Host.Serving;
 using Coordination.Host.Settings;
+using Coordination.Monitor;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
 
 namespace Coordination.Host.Development;
 
 /// <summary>The embedded application that <c>dev</c> builds around a program.</summary>
-internal static class DevApplication
+/// <param name="service">The command.</param>
+/// <param name="callerRole">The only role of the API's caller; null gives it all.</param>
+internal sealed class DevApplication(Service service, string? callerRole) : IProgramApplication
 {
+    /// <summary>Stands for a caller without a role, as in a tools file.</summary>
+    public const string NoRole = "authenticated";
+
     private const string ApiPath = "/api/v1";
 
-    /// <exception cref="GatewayException">The program's <c>hello</c> is invalid.</exception>
-    public static WebApplication Compose(Invocation invocation, HostSettings settings, ProgramConnection program)
+    private readonly HostSettings settings = service.Settings;
+    private readonly Output output = service.Invocation.Output;
+
+    /// <summary>The address of the first application, which the later ones keep.</summary>
+    private string? address;
+
+    public IHost Build(ProgramConnection program)
     {
-        var builder = WebApplication.CreateEmptyBuilder(
-            new WebApplicationOptions { ApplicationName = "coordination", EnvironmentName = Environments.Development }
-        );
-        var (services, configuration) = (builder.Services, settings.Configuration);
-        builder.Configuration.AddConfiguration(configuration);
-        builder.WebHost.UseKestrelCore().UseUrls(settings.Urls);
-        builder.Logging.AddHostLogging(settings.LogFormat, invocation.Terminal, invocation.Verbose);
-        services.AddRoutingCore().AddSingleton<IHostLifetime, NoSignals>();
-        services.UseDefaultsOf(program, settings.Defaults);
-        services.AddCoordination(coordination =>
-            coordination
-                .Isolate(enabled: false)
-                .UseInMemory()
-                .UseSqlite(settings.DatabaseFile!)
-                .Guard(guard => configuration.GetSection(SettingNames.Guard).Bind(guard))
-                .AddRuns(runs => Configure(runs, configuration.GetSection(SettingNames.Runs)))
-                .AddConsensus(_ => { })
-        );
-        services.Configure<WorkerOptions>(configuration.GetSection(SettingNames.Worker));
-        services.AddTelemetry(configuration, "coordination-dev");
-        services.AddStrictChecks().AddRemoteAgents(program);
+        var builder = service.CreateWebBuilder(Environments.Development);
+        builder.WebHost.UseUrls(address ?? settings.Urls);
+        var services = builder.Services;
+        services.AddEmbedded(settings, program, AdmitChangedSchemas);
+        services.ConfigureWorkers(worker => worker.RevealsErrors = true);
+        services.AddTelemetry(settings.Configuration, "coordination-dev");
         builder.AddMonitor(settings.Monitor);
         services.AddCoordinationApi(api =>
         {
             settings.Api!.ApplyTo(api);
             (api.IsLocal, api.HasOpenEntries) = (true, true);
-            var listed = api.Read().Tools.Select(tool => tool.Name).ToHashSet(StringComparer.Ordinal);
-            api.Entries.AddRange(Newest(RemoteAdapter.AgentsOf(program)).Where(agent => !listed.Contains(agent.Type)).Select(EntryOf));
+            if (callerRole is not null)
+                api.LocalRoles = MonitorRoles.Parse(callerRole) is { } role ? [MonitorRole.Viewer, role] : [];
+            api.AddEntries(program, callerRole ?? "operator");
         });
-        services.AddHostedService(all => new QuestionPrinter(all.GetRequiredService<RunClient>(), invocation.Output));
-        var app = builder.Build();
+        services.AddHostedService(all => new QuestionPrinter(all.GetRequiredService<RunClient>(), output));
+        var app = service.Build(builder);
         app.MapMonitor(settings.Monitor);
         app.MapCoordinationApi(ApiPath);
-        app.MapHealth();
         return app;
     }
 
-    /// <summary>Returns when the registry has the program's present schemas, with which the API checks inputs.</summary>
-    public static Task AnnounceAsync(WebApplication app, CancellationToken cancellationToken) =>
-        app.Services.GetRequiredService<Announcer>().AnnounceAsync(mandatory: true, cancellationToken);
-
-    public static void PrintAddresses(WebApplication app, HostSettings settings, Output output)
+    public async Task StartAsync(IHost host, ProgramConnection program, CancellationToken cancellationToken)
     {
-        var agent = Newest(app.Services.GetServices<AgentRegistration>()).First();
+        var app = (WebApplication)host;
+        await EmbeddedServices.StartAsync(app);
+        SuggestDefaults(program);
+        if (address is null || !output.Json)
+            PrintAddresses(app, EmbeddedServices.NewestAgents(program).First());
+        address = app.Urls.First();
+    }
+
+    private void PrintAddresses(WebApplication app, AgentRegistration agent)
+    {
         var input = agent.Adapter.Schemas?.Input is { } schema ? JsonShape.Example(schema) : null;
         var (api, body) = ($"{app.Urls.First()}{ApiPath}", $$"""{"input":{{input ?? "{}"}}}""");
         var curl = $"curl '{api}/agents/{agent.Type}/runs?wait=10' -H 'Content-Type: application/json' -d {ShellWord.Of(body)}";
@@ -84,7 +82,7 @@ internal static class DevApplication
     }
 
     /// <summary>Suggests the newest defaults, unless the program or the setting has chosen some.</summary>
-    public static void SuggestDefaults(ProgramConnection program, HostSettings settings, Output output)
+    private void SuggestDefaults(ProgramConnection program)
     {
         if ((RemoteDefaults.NamedBy(program) ?? settings.Defaults) is not null)
             return;
@@ -95,29 +93,7 @@ internal static class DevApplication
         );
     }
 
-    private static void Configure(RunsOptions runs, IConfigurationSection section)
-    {
-        section.Bind(runs);
-        // Otherwise every edit of a type would reject all runs, although the file has no other callers. A developer can still ask for that by name.
-        runs.AdmitsChangedSchemas = section[nameof(runs.StrictSchemas)] is null;
-    }
-
-    /// <summary>Returns the highest version of each agent type.</summary>
-    private static IEnumerable<AgentRegistration> Newest(IEnumerable<AgentRegistration> agents) =>
-        agents
-            .GroupBy(agent => agent.Type, StringComparer.Ordinal)
-            .Select(versions =>
-                versions.OrderBy(agent => agent.Contract.Length).ThenBy(agent => agent.Contract, StringComparer.Ordinal).Last()
-            );
-
-    private static JsonElement EntryOf(AgentRegistration agent) =>
-        ToolJson.Of(
-            new
-            {
-                name = agent.Type,
-                description = string.IsNullOrWhiteSpace(agent.Options.Purpose) ? agent.Contract : agent.Options.Purpose,
-                agentType = agent.Type,
-                contract = agent.Contract,
-            }
-        );
+    /// <summary>Otherwise every edit of a type would reject all runs, although the file has no other callers. A developer can still ask for that by name.</summary>
+    private void AdmitChangedSchemas(RunsOptions runs) =>
+        runs.AdmitsChangedSchemas = settings.Configuration[$"{SettingNames.Runs}:{nameof(runs.StrictSchemas)}"] is null;
 }

@@ -26,4 +26,8 @@ internal static class HostLogging
         // What made the start fail is said once, in words of our own.
         logging.AddFilter("Microsoft.Extensions.Hosting.Internal.Host", verbose ? LogLevel.Error : LogLevel.None);
     }
+
+    /// <summary>Logs a finished text, whose braces are no placeholders.</summary>
+    public static void Write(this ILogger log, string text, LogLevel level = LogLevel.Information, Exception? error = null) =>
+        log.Log(level, default, text, error, (written, _) => written);
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Coordination.Host.CommandLine;
 
 namespace Coordination.Host.Logging;
 
@@ -17,9 +18,9 @@ internal static class LogLine
         var category = entry.Category[(entry.Category.LastIndexOf('.') + 1)..];
         var line = $"{time} {Level(entry.Level)} {category}: {OneLine(entry.Message)}";
         if (entry.Exception is not { } exception)
-            return line;
+            return Harmless.Of(line);
         line += $" [{exception.GetType().Name}: {OneLine(exception.Message)}]";
-        return details ? $"{line}\n{exception}" : line + GatewayCause(exception);
+        return Harmless.Of(line + (details ? $"\n{exception}".ReplaceLineEndings("\n    ") : GatewayCause(exception)));
     }
 
     /// <summary>Where an agent in another language has failed, or what its provider has said. It is indented, so that no line of it passes for an event.</summary>

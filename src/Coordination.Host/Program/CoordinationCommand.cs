@@ -23,13 +23,18 @@ internal static class CoordinationCommand
     // A host lets running messages end; whoever stops it (systemd, Docker) has a longer patience of its own.
     private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(60);
 
+    // Longer than the longest ShutdownGrace and CancelGrace, which limit a worker's stop.
+    private static readonly TimeSpan WorkerStopTime = TimeSpan.FromMinutes(15);
+
     public static RootCommand Build(Terminal terminal)
     {
         var root = new RootCommand("Durable orchestration for LLM agents: host, inspect and control runs.") { HelpName = "coordination" };
         foreach (var option in GlobalOptions.All)
             root.Add(option);
         root.Add(HostCommand.Build(terminal));
+        root.Add(Projects.InitCommand.Build(terminal));
         root.Add(DevCommand.Build(terminal));
+        root.Add(ServeCommand.Build(terminal));
         root.Add(MonitorCommand.Build(terminal));
         root.Add(GatewayCommand.Build(terminal));
         root.Add(MigrateCommand.Build(terminal));
@@ -90,7 +95,7 @@ internal static class CoordinationCommand
             Output = terminal.Out,
             Error = terminal.Error,
             EnableDefaultExceptionHandler = false,
-            ProcessTerminationTimeout = StopTime,
+            ProcessTerminationTimeout = arguments.CommandResult.Command.Name is "gateway" or "serve" or "dev" ? WorkerStopTime : StopTime,
         };
         var exitCode = await arguments.InvokeAsync(configuration, cancellationToken);
         return arguments.Errors.Count > 0 && exitCode == ExitCode.Failed ? ExitCode.Usage : exitCode;

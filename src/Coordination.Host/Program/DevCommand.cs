@@ -5,7 +5,7 @@ using Coordination.Gateway;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Development;
 using Coordination.Host.Settings;
-using Microsoft.Extensions.Options;
+using Coordination.Monitor;
 
 namespace Coordination.Host.Serving;
 
@@ -14,11 +14,7 @@ internal static class DevCommand
 {
     public static Command Build(Terminal terminal)
     {
-        var program = new Argument<string[]>("program")
-        {
-            Description = "The program to start and its arguments, after --.",
-            Arity = ArgumentArity.ZeroOrMore,
-        };
+        var program = new ProgramArgument();
         var port = new Option<int>("--port")
         {
             Description = "The port of the monitor and the API on 127.0.0.1; 0 takes a free one.",
@@ -30,6 +26,21 @@ internal static class DevCommand
             Description = $"Entries of the API, beside or instead of the one that each agent gets. Setting {SettingNames.Api}:ToolsFile.",
             HelpName = "FILE",
         };
+        var watch = new Option<bool>("--watch")
+        {
+            Description = "Restart the program when a source file below the current folder is saved.",
+        };
+        var watchAlso = new Option<string[]>("--watch-also")
+        {
+            Description = "Like --watch, and also for the files with such a name, such as '*.md'. Repeatable.",
+            HelpName = "PATTERN",
+        };
+        var callerRole = new Option<string?>("--caller-role")
+        {
+            Description = $"Give the API's caller only this role instead of all; {DevApplication.NoRole} is an end user without one.",
+            HelpName = "ROLE",
+        };
+        callerRole.AcceptOnlyFromAmong([DevApplication.NoRole, .. MonitorRoles.All.Select(MonitorRoles.NameOf)]);
         var command = new Command(
             "dev",
             $"Run a program's agents with a host, the monitor and the HTTP API, on the file {DatabaseFile.OfDev}."
@@ -38,58 +49,49 @@ internal static class DevCommand
             program,
             port,
             tools,
-        }.WithExamples("coordination dev -- python agent.py", "coordination dev --port 5081 --database other.db -- python agent.py");
+            watch,
+            watchAlso,
+            callerRole,
+        }.WithExamples(
+            "coordination dev --watch -- python agent.py",
+            "coordination dev --port 5081 --database other.db -- python agent.py"
+        );
         Invocation.Attach(
             command,
             terminal,
-            (invocation, cancellationToken) =>
+            async (invocation, cancellationToken) =>
             {
                 var arguments = invocation.Arguments;
-                if (arguments.GetValue(program) is not [not ['-', ..], ..] start)
-                    throw new CommandFailure(
-                        ExitCode.Usage,
-                        "Name a program after the options, as in `coordination dev -- python agent.py`."
-                    );
+                var options = program.Read(invocation);
                 if (arguments.GetValue(port) is < 0 or > IPEndPoint.MaxPort)
                     throw new CommandFailure(ExitCode.Usage, $"--port must be from 0 to {IPEndPoint.MaxPort}.");
+                using var watcher = WatcherOf(terminal, arguments.GetValue(watch), arguments.GetValue(watchAlso) ?? []);
                 var settings = DevSettings.Read(invocation, arguments.GetValue(tools), arguments.GetValue(port));
-                return ServeAsync(invocation, settings, start, arguments.GetValue(port), cancellationToken);
+                await using var fileLock = FileLock.Take(settings.DatabaseFile!);
+                ThrowIfTaken(arguments.GetValue(port));
+                await using var service = new Service(invocation, settings, "Coordination.Gateway", settings.Urls);
+                var application = new DevApplication(service, arguments.GetValue(callerRole));
+                var supervisor = new ProgramSupervisor(options, settings.Gateway, application, service.Log)
+                {
+                    NextEdit = watcher is null ? null : watcher.NextEdit,
+                };
+                if (!await supervisor.RunAsync(cancellationToken))
+                    return ExitCode.Failed;
+                if (!cancellationToken.IsCancellationRequested)
+                    invocation.Output.Note(
+                        "A signal to the program has ended `dev`. If a file watcher sent it, use `dev --watch` instead."
+                    );
+                return ExitCode.Ok;
             }
         );
         return command;
     }
 
-    private static async Task<int> ServeAsync(
-        Invocation invocation,
-        HostSettings settings,
-        string[] start,
-        int port,
-        CancellationToken cancellationToken
-    )
+    private static SourceWatcher? WatcherOf(Terminal terminal, bool watches, string[] patterns)
     {
-        await using var fileLock = DevFile.Lock(settings.DatabaseFile!);
-        ThrowIfTaken(port);
-        ProgramConnection? program = null;
-        await using var connection = program = await ProgramConnection.OpenAsync(
-            new GatewayOptions { Command = start, Lost = Crash },
-            cancellationToken
-        );
-        await using var app = DevApplication.Compose(invocation, settings, program);
-        app.Services.GetService<IStartupValidator>()?.Validate();
-        await app.StartAsync(cancellationToken);
-        await DevApplication.AnnounceAsync(app, cancellationToken);
-        DevApplication.SuggestDefaults(program, settings, invocation.Output);
-        DevApplication.PrintAddresses(app, settings, invocation.Output);
-        await app.WaitForShutdownAsync(cancellationToken);
-        return ExitCode.Ok;
-
-        // A graceful shutdown would record calls as interrupted. After this crash, the next start releases the claims and reads the journal.
-        void Crash()
-        {
-            invocation.Output.Note($"{program!.Loss} Start `coordination dev` again, and the runs go on.");
-            program.Process?.Kill(entireProcessTree: true);
-            Environment.Exit(ExitCode.Failed);
-        }
+        if (patterns.Any(pattern => pattern != Path.GetFileName(pattern)))
+            throw new CommandFailure(ExitCode.Usage, "--watch-also takes a file's name without its folder, such as '*.md'.");
+        return watches || patterns.Length > 0 ? new SourceWatcher(terminal.Folder ?? ".", patterns) : null;
     }
 
     /// <summary>The web server starts last, when steps are already running.</summary>

@@ -2,12 +2,7 @@ using System.CommandLine;
 using System.Net;
 using Coordination.Gateway;
 using Coordination.Host.CommandLine;
-using Coordination.Host.Logging;
 using Coordination.Host.Settings;
-using Coordination.Host.Startup;
-using Coordination.Persistence;
-using Coordination.Workers;
-using Microsoft.Extensions.Options;
 
 namespace Coordination.Host.Serving;
 
@@ -16,11 +11,7 @@ internal static class GatewayCommand
 {
     public static Command Build(Terminal terminal)
     {
-        var program = new Argument<string[]>("program")
-        {
-            Description = "The program to start and its arguments, after --.",
-            Arity = ArgumentArity.ZeroOrMore,
-        };
+        var program = new ProgramArgument();
         var listen = new Option<string?>("--listen")
         {
             Description = $"Wait here for a program that has the token in {GatewayOptions.TokenVariable}, instead of starting one.",
@@ -30,28 +21,43 @@ internal static class GatewayCommand
         {
             Description = "Serve an SDK's test host: no server, a temporary database, and a clock that skips.",
         };
+        var urls = new Option<string?>("--urls")
+        {
+            Description = $"Where /health/live and /health/ready listen. Setting {SettingNames.GatewayUrls}. Default: nowhere.",
+            HelpName = "URL",
+        };
+        var waitForSetup = Service.WaitForSetupOption();
         var command = new Command("gateway", "Run a worker for a program whose agents are written in another language.")
         {
             program,
             listen,
             test,
+            urls,
+            waitForSetup,
         }.WithExamples("coordination gateway -- python agent.py", "coordination gateway --listen 127.0.0.1:7411");
         Invocation.Attach(
             command,
             terminal,
-            (invocation, cancellationToken) =>
+            async (invocation, cancellationToken) =>
             {
-                var options = OptionsOf(invocation, invocation.Arguments.GetValue(program) ?? [], invocation.Arguments.GetValue(listen));
-                return invocation.Arguments.GetValue(test)
-                    ? TestMode.TestGateway.ServeAsync(options, SettingsReader.Defaults(invocation.Terminal), cancellationToken)
-                    : ServeAsync(invocation, invocation.Settings(Needs.Broker | Needs.Database), options, cancellationToken);
+                var arguments = invocation.Arguments;
+                var options = OptionsOf(invocation, program, arguments.GetValue(listen));
+                if (arguments.GetValue(test))
+                    return await TestMode.TestGateway.ServeAsync(options, SettingsReader.Defaults(invocation.Terminal), cancellationToken);
+                var settings = invocation.Settings(Needs.Broker | Needs.Database, (SettingNames.GatewayUrls, arguments.GetValue(urls)));
+                await using var service = new Service(invocation, settings, "Coordination.Gateway", settings.Gateway.Urls)
+                {
+                    WaitsForSetup = arguments.GetValue(waitForSetup),
+                };
+                return await service.RunAsync(() => ServeAsync(service, options, cancellationToken), cancellationToken);
             }
         );
         return command;
     }
 
-    private static GatewayOptions OptionsOf(Invocation invocation, string[] program, string? listen)
+    private static GatewayOptions OptionsOf(Invocation invocation, ProgramArgument argument, string? listen)
     {
+        var program = invocation.Arguments.GetValue(argument) ?? [];
         if (program is [['-', ..] unknown, ..])
             throw new CommandFailure(ExitCode.Usage, $"Unrecognized option '{unknown}'. Name the program after --.");
         if (program.Length == 0 && listen is null)
@@ -59,7 +65,7 @@ internal static class GatewayCommand
         if (!IPEndPoint.TryParse(listen ?? "127.0.0.1:0", out var address) || !address.Address.Equals(IPAddress.Loopback))
             throw new CommandFailure(ExitCode.Usage, "--listen must be 127.0.0.1:PORT, because the connection is not encrypted.");
         if (program.Length > 0)
-            return new GatewayOptions { Command = program, Port = address.Port };
+            return argument.Read(invocation) with { Port = address.Port };
         return new GatewayOptions
         {
             Port = address.Port,
@@ -73,71 +79,14 @@ internal static class GatewayCommand
         };
     }
 
-    private static async Task<int> ServeAsync(
-        Invocation invocation,
-        HostSettings settings,
-        GatewayOptions options,
-        CancellationToken cancellationToken
-    )
+    private static async Task<int> ServeAsync(Service service, GatewayOptions options, CancellationToken cancellationToken)
     {
-        using var loggers = LoggerFactory.Create(logging =>
-            logging.AddHostLogging(settings.LogFormat, invocation.Terminal, invocation.Verbose)
-        );
-        var log = loggers.CreateLogger("Coordination.Gateway");
-        void Say(LogLevel level, string text) => log.Log(level, default, text, exception: null, (said, _) => said);
-        void Inform(string text) => Say(LogLevel.Information, text);
-
-        ProgramConnection? program = null;
-        try
-        {
-            await Servers.DatabaseAsync(invocation, settings, patience: null, Inform, cancellationToken);
-            await Servers.BrokerAsync(invocation, settings, patience: null, Inform, cancellationToken);
-            await using var connection = program = await ProgramConnection.OpenAsync(options with { Lost = Crash }, cancellationToken);
-            using var worker = Compose(invocation, settings, program);
-            worker.Services.GetService<IStartupValidator>()?.Validate();
-            await worker.Services.GetRequiredService<SchemaMigrator>().EnsureCurrentAsync(cancellationToken);
-            await worker.StartAsync(cancellationToken);
-            var contracts = worker.Services.GetServices<AgentRegistration>().Select(agent => agent.Contract);
-            Inform($"Gateway started on {settings.Broker} and {settings.DatabaseName}. It serves {string.Join(", ", contracts)}.");
-            Inform($"Defaults: those of release {ProgramDefaults.Of(worker.Services).Release} ({SettingNames.Defaults}).");
-            await worker.WaitForShutdownAsync(cancellationToken);
-            Inform("Stopped.");
-            return ExitCode.Ok;
-        }
-        catch (Exception exception) when (exception is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
-        {
-            var failure = Failures.Explain(exception);
-            log.Log(LogLevel.Critical, default, failure.Message, failure.Code == ExitCode.Failed ? exception : null, (said, _) => said);
-            return failure.Code;
-        }
-
-        // A graceful shutdown would record calls as interrupted and release the claims, although the program's code may still be acting.
-        void Crash()
-        {
-            Say(LogLevel.Critical, $"{program!.Loss} The gateway exits. Other workers take over its steps when their leases have expired.");
-            try
-            {
-                program.Process?.Kill(entireProcessTree: true);
-            }
-            finally
-            {
-                Environment.Exit(ExitCode.Failed);
-            }
-        }
-    }
-
-    private static IHost Compose(Invocation invocation, HostSettings settings, ProgramConnection program)
-    {
-        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "coordination" });
-        builder.Configuration.AddConfiguration(settings.Configuration);
-        builder.Logging.AddHostLogging(settings.LogFormat, invocation.Terminal, invocation.Verbose);
-        builder.Services.AddSingleton<IHostLifetime, NoSignals>();
-        builder.Services.UseDefaultsOf(program, settings.Defaults);
-        builder.Services.AddCoordination(coordination => coordination.UseServers(settings));
-        builder.Services.Configure<OutboxOptions>(settings.Configuration.GetSection(SettingNames.Outbox));
-        builder.Services.Configure<WorkerOptions>(settings.Configuration.GetSection(SettingNames.Worker));
-        builder.Services.AddTelemetry(settings.Configuration, "coordination-gateway");
-        builder.Services.AddStrictChecks().AddRemoteAgents(program);
-        return builder.Build();
+        var application = new WorkerApplication(service);
+        // A sidecar accepts its program first, because an SDK gives up after 30 seconds.
+        if (options.Command.Count > 0)
+            await application.AwaitServersAsync(cancellationToken);
+        await service.Probes.ReportAsync("the program");
+        var supervisor = new ProgramSupervisor(options, service.Settings.Gateway, application, service.Log);
+        return await supervisor.RunAsync(cancellationToken) ? ExitCode.Ok : ExitCode.Failed;
     }
 }

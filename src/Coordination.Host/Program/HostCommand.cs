@@ -33,17 +33,15 @@ internal static class HostCommand
             HelpName = "FORMAT",
         };
         logFormat.AcceptOnlyFromAmong("line", "json");
-        var monitor = new Option<bool>("--monitor")
-        {
-            Description =
-                $"Serve the monitor at /coordination. Settings {SettingNames.Monitor}:*; outside Development they must configure access.",
-        };
+        var monitor = HostEndpoints.MonitorOption();
+        var waitForSetup = Service.WaitForSetupOption();
         var command = new Command("host", "Run the host: run orchestration, timers, the agent registry and message delivery.")
         {
             urls,
             migrate,
             logFormat,
             monitor,
+            waitForSetup,
         }.WithExamples(
             "coordination host",
             "coordination host --migrate --log-format line",
@@ -53,69 +51,46 @@ internal static class HostCommand
         Invocation.Attach(
             command,
             terminal,
-            (invocation, cancellationToken) =>
+            async (invocation, cancellationToken) =>
             {
                 var settings = invocation.Settings(
                     Needs.Broker | Needs.Database,
                     (SettingNames.Urls, invocation.Arguments.GetValue(urls)),
                     (SettingNames.LogFormat, invocation.Arguments.GetValue(logFormat)),
-                    ($"{SettingNames.Monitor}:{nameof(MonitorSettings.Enabled)}", invocation.Arguments.GetValue(monitor) ? "true" : null)
+                    (HostEndpoints.MonitorEnabled, invocation.Arguments.GetValue(monitor) ? "true" : null)
                 );
-                if (settings.Monitor.Enabled)
-                    MonitorHosting.ThrowIfOpen(settings.Monitor, MonitorHosting.Stage(settings));
-                McpHosting.ThrowIfOpen(settings);
-                ApiHosting.ThrowIfInvalid(settings);
-                return ServeAsync(invocation, settings, invocation.Arguments.GetValue(migrate), cancellationToken);
+                HostEndpoints.ThrowIfInvalid(settings);
+                await using var service = new Service(invocation, settings, "Coordination.Host", settings.Urls)
+                {
+                    WaitsForSetup = invocation.Arguments.GetValue(waitForSetup),
+                };
+                await using var app = Compose(service, settings);
+                // Unlike the service's own, this log is exported with the telemetry.
+                service.Log = app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Coordination.Host");
+                var migrates = invocation.Arguments.GetValue(migrate);
+                return await service.RunAsync(() => ServeAsync(app, service, migrates, cancellationToken), cancellationToken);
             }
         );
         return command;
     }
 
-    private static async Task<int> ServeAsync(
-        Invocation invocation,
-        HostSettings settings,
-        bool migrate,
-        CancellationToken cancellationToken
-    )
+    private static async Task<int> ServeAsync(WebApplication app, Service service, bool migrate, CancellationToken cancellationToken)
     {
-        await using var app = Compose(invocation, settings);
-        var log = app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Coordination.Host");
-        try
-        {
-            return await ServeAsync(app, invocation, settings, migrate, log, cancellationToken);
-        }
-        catch (Exception exception) when (exception is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
-        {
-            // Into the log, not beside it: a collector reads every line as JSON.
-            var failure = Failures.Explain(exception);
-            log.Log(LogLevel.Critical, default, failure.Message, failure.Code == ExitCode.Failed ? exception : null, (said, _) => said);
-            return failure.Code;
-        }
-    }
-
-    private static async Task<int> ServeAsync(
-        WebApplication app,
-        Invocation invocation,
-        HostSettings settings,
-        bool migrate,
-        ILogger log,
-        CancellationToken cancellationToken
-    )
-    {
-        void Say(string text) => log.Log(LogLevel.Information, default, text, exception: null, (said, _) => said);
+        var (settings, log) = (service.Settings, service.Log);
+        void Say(string text) => log.Write(text);
 
         // Before any server is waited for: who has set something wrong learns all of it at once.
         app.Services.GetService<IStartupValidator>()?.Validate();
-        await Servers.DatabaseAsync(invocation, settings, patience: null, Say, cancellationToken);
+        await service.AwaitDatabaseAsync(cancellationToken);
         if (settings.Monitor.Enabled)
             await PoolerCheck.ThrowIfPooledAsync(settings, cancellationToken);
         foreach (var weakness in await DurabilityCheck.DatabaseAsync(settings, cancellationToken))
-            log.Log(LogLevel.Warning, default, weakness, exception: null, (said, _) => said);
+            log.Write(weakness, LogLevel.Warning);
         var migrator = app.Services.GetRequiredService<SchemaMigrator>();
         if (migrate)
             await migrator.MigrateAsync(new MigrationProgress(step => Say($"Applying {step.Module}/{step.Migration}.")), cancellationToken);
-        await migrator.EnsureCurrentAsync(cancellationToken);
-        await Servers.BrokerAsync(invocation, settings, patience: null, Say, cancellationToken);
+        await service.AwaitMigrationsAsync(app.Services, waitsByDefault: false, cancellationToken);
+        await service.AwaitBrokerAsync(cancellationToken);
 
         await app.StartAsync(cancellationToken);
         Say($"Host started on {settings.Broker} and {settings.DatabaseName}. Health: {string.Join(", ", app.Urls)}/health/ready");
@@ -134,20 +109,12 @@ internal static class HostCommand
         );
         app.Lifetime.ApplicationStopping.Register(() => Say("Shutting down: finishing the messages in progress."));
         await app.WaitForShutdownAsync(cancellationToken);
-        Say("Stopped.");
         return ExitCode.Ok;
     }
 
-    private static WebApplication Compose(Invocation invocation, HostSettings settings)
+    private static WebApplication Compose(Service service, HostSettings settings)
     {
-        var builder = WebApplication.CreateEmptyBuilder(
-            new WebApplicationOptions { ApplicationName = "coordination", EnvironmentName = MonitorHosting.Stage(settings) }
-        );
-        builder.Configuration.AddConfiguration(settings.Configuration);
-        builder.WebHost.UseKestrelCore().UseUrls(settings.Urls.Split(';', StringSplitOptions.RemoveEmptyEntries));
-        builder.Logging.AddHostLogging(settings.LogFormat, invocation.Terminal, invocation.Verbose);
-        builder.Services.AddRoutingCore();
-        builder.Services.AddSingleton<IHostLifetime, NoSignals>();
+        var builder = service.CreateWebBuilder();
         builder.Services.AddHosted(settings);
         builder.Services.AddTelemetry(settings.Configuration);
         builder.Services.TryAddSingleton<BackendAdmin>();
@@ -156,20 +123,6 @@ internal static class HostCommand
         builder.Services.AddHostedService<HeartbeatSender>();
         WorkReporter.AddTo(builder.Services);
         builder.Services.AddHostedService<UsageCounter>();
-        if (settings.Monitor.Enabled)
-            builder.AddMonitor(settings.Monitor);
-        if (settings.Mcp is not null)
-            builder.AddMcp(settings.Mcp, settings.Monitor);
-        if (settings.Api is not null)
-            builder.AddApi(settings.Api, settings.Monitor.Oidc);
-        var app = builder.Build();
-        if (settings.Monitor.Enabled)
-            app.MapMonitor(settings.Monitor);
-        if (settings.Mcp is not null)
-            app.MapCoordinationMcpServer();
-        if (settings.Api is not null)
-            app.MapCoordinationApi();
-        app.MapHealth();
-        return app;
+        return service.BuildWithEndpoints(builder);
     }
 }

@@ -3,7 +3,6 @@ using Coordination.Host.CommandLine;
 using Coordination.Host.Logging;
 using Coordination.Host.Settings;
 using Coordination.Host.Startup;
-using Coordination.Persistence;
 
 namespace Coordination.Host.Serving;
 
@@ -23,6 +22,7 @@ internal static class MonitorCommand
             HelpName = "FORMAT",
         };
         logFormat.AcceptOnlyFromAmong("line", "json");
+        var waitForSetup = Service.WaitForSetupOption();
         var command = new Command(
             "monitor",
             "Serve the monitor in its own process. It needs only the database; the hosts apply the changes that people make."
@@ -30,6 +30,7 @@ internal static class MonitorCommand
         {
             urls,
             logFormat,
+            waitForSetup,
         }.WithExamples(
             "coordination monitor",
             "DOTNET_ENVIRONMENT=Development coordination monitor --urls http://127.0.0.1:8090",
@@ -46,37 +47,37 @@ internal static class MonitorCommand
                     (SettingNames.LogFormat, invocation.Arguments.GetValue(logFormat))
                 );
                 MonitorHosting.ThrowIfOpen(settings.Monitor, MonitorHosting.Stage(settings));
-                await Servers.DatabaseAsync(invocation, settings, cancellationToken);
-                await PoolerCheck.ThrowIfPooledAsync(settings, cancellationToken);
-                await using var app = Compose(invocation, settings);
-                await app.Services.GetRequiredService<SchemaMigrator>().EnsureCurrentAsync(cancellationToken);
-                await app.StartAsync(cancellationToken);
-                var log = app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Coordination.Host");
-                var address = $"Monitor of {settings.DatabaseName}: {MonitorHosting.AddressOf(app, settings.Monitor)}";
-                log.Log(LogLevel.Information, default, address, exception: null, (said, _) => said);
-                await app.WaitForShutdownAsync(cancellationToken);
-                return ExitCode.Ok;
+                await using var service = new Service(invocation, settings, "Coordination.Host", settings.Urls)
+                {
+                    WaitsForSetup = invocation.Arguments.GetValue(waitForSetup),
+                    DefaultTimeout = Servers.CommandPatience,
+                };
+                return await service.UntilStoppedAsync(() => ServeAsync(service, settings, cancellationToken), cancellationToken);
             }
         );
         return command;
     }
 
-    private static WebApplication Compose(Invocation invocation, HostSettings settings)
+    private static async Task<int> ServeAsync(Service service, HostSettings settings, CancellationToken cancellationToken)
     {
-        var builder = WebApplication.CreateEmptyBuilder(
-            new WebApplicationOptions { ApplicationName = "coordination", EnvironmentName = MonitorHosting.Stage(settings) }
-        );
-        builder.Configuration.AddConfiguration(settings.Configuration);
-        builder.WebHost.UseKestrelCore().UseUrls(settings.Urls.Split(';', StringSplitOptions.RemoveEmptyEntries));
-        builder.Logging.AddHostLogging(settings.LogFormat, invocation.Terminal, invocation.Verbose);
-        builder.Services.AddRoutingCore();
-        builder.Services.AddSingleton<IHostLifetime, NoSignals>();
+        await service.AwaitDatabaseAsync(cancellationToken);
+        await PoolerCheck.ThrowIfPooledAsync(settings, cancellationToken);
+        await using var app = Compose(service, settings);
+        await service.AwaitMigrationsAsync(app.Services, waitsByDefault: false, cancellationToken);
+        await app.StartAsync(cancellationToken);
+        service.Log.Write($"Monitor of {settings.DatabaseName}: {MonitorHosting.AddressOf(app, settings.Monitor)}");
+        await app.WaitForShutdownAsync(cancellationToken);
+        return ExitCode.Ok;
+    }
+
+    private static WebApplication Compose(Service service, HostSettings settings)
+    {
+        var builder = service.CreateWebBuilder();
         builder.Services.AddAdministration(settings);
         builder.Services.AddHealthChecks();
         builder.AddMonitor(settings.Monitor);
-        var app = builder.Build();
+        var app = service.Build(builder);
         app.MapMonitor(settings.Monitor);
-        app.MapHealth();
         return app;
     }
 }

@@ -18,7 +18,12 @@ internal static class ApiHosting
     private const string Bearer = "Bearer ";
     private const string TenantClaim = "tenant";
 
-    public static void AddApi(this WebApplicationBuilder builder, ApiSettings settings, OidcSettings? oidc) =>
+    public static void AddApi(
+        this WebApplicationBuilder builder,
+        ApiSettings settings,
+        OidcSettings? oidc,
+        Action<CoordinationApiOptions>? configure = null
+    ) =>
         builder.Services.AddCoordinationApi(api =>
         {
             settings.ApplyTo(api);
@@ -28,6 +33,7 @@ internal static class ApiHosting
                 UseJwts(api, builder.Services, settings.Audience, oidc!);
             else
                 api.IsLocal = true;
+            configure?.Invoke(api);
         });
 
     /// <summary>Only the host reads the API's files, because other commands may have its settings without them.</summary>

@@ -22,15 +22,17 @@ internal static class Backbone
                 .UseServers(settings)
                 .Guard(guard => settings.Configuration.GetSection(SettingNames.Guard).Bind(guard))
                 .AddRuns(runs => settings.Configuration.GetSection(SettingNames.Runs).Bind(runs))
-                .AddConsensus(consensus =>
-                {
-                    if (settings.Configuration[SettingNames.ConsensusFile] is { Length: > 0 } file)
-                        ConsensusFile.Read(file, consensus);
-                })
+                .AddConsensus(settings.ReadPolicies)
         );
         // A migration also renews the rights of teams.
         services.AddMonitorSchema();
         services.Configure<OutboxOptions>(settings.Configuration.GetSection(SettingNames.Outbox));
+    }
+
+    public static void ReadPolicies(this HostSettings settings, ConsensusOptions consensus)
+    {
+        if (settings.Configuration[SettingNames.ConsensusFile] is { Length: > 0 } file)
+            ConsensusFile.Read(file, consensus);
     }
 
     public static CoordinationBuilder UseServers(this CoordinationBuilder coordination, HostSettings settings) =>

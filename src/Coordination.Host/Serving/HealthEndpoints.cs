@@ -1,10 +1,14 @@
 using System.Text.Json;
+using Coordination.Persistence;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Coordination.Host.Serving;
 
-/// <summary><c>/health/live</c>: the process answers. <c>/health/ready</c>: broker, database and outbox do their work.</summary>
+/// <summary>
+/// <c>/health/live</c>: the process answers. <c>/health/ready</c>: broker, database and outbox do their work. <c>/health/traffic</c>: the database answers,
+/// which is all that an HTTP request needs.
+/// </summary>
 internal static class HealthEndpoints
 {
     public static void MapHealth(this IEndpointRouteBuilder app)
@@ -14,6 +18,37 @@ internal static class HealthEndpoints
             "/health/ready",
             new HealthCheckOptions { Predicate = check => check.Tags.Contains("ready"), ResponseWriter = WriteAsync }
         );
+        app.MapGet("/health/traffic", AnswerTrafficAsync);
+    }
+
+    /// <summary>Answers any request to a process that has not started yet. It is only live.</summary>
+    public static Task AnswerWhileWaitingAsync(HttpContext context, string awaited)
+    {
+        var isLiveness = context.Request.Path.StartsWithSegments("/health/live", StringComparison.OrdinalIgnoreCase);
+        return WriteAsync(context, "startup", isLiveness ? HealthStatus.Healthy : HealthStatus.Unhealthy, $"Waiting for {awaited}.");
+    }
+
+    private static async Task AnswerTrafficAsync(HttpContext context)
+    {
+        var (status, description) = (HealthStatus.Healthy, "The database answers.");
+        try
+        {
+            if ((await context.RequestServices.GetRequiredService<IOutboxStore>().FiguresAsync(context.RequestAborted)).IsReadOnly)
+                (status, description) = (HealthStatus.Degraded, "The database is read-only.");
+        }
+        catch (Exception) when (!context.RequestAborted.IsCancellationRequested)
+        {
+            (status, description) = (HealthStatus.Unhealthy, "The database is not responding.");
+        }
+        await WriteAsync(context, "database", status, description);
+    }
+
+    private static Task WriteAsync(HttpContext context, string check, HealthStatus status, string description)
+    {
+        context.Response.StatusCode = status == HealthStatus.Unhealthy ? StatusCodes.Status503ServiceUnavailable : StatusCodes.Status200OK;
+        context.Response.Headers.CacheControl = "no-store";
+        var entry = new HealthReportEntry(status, description, TimeSpan.Zero, exception: null, data: null);
+        return WriteAsync(context, new HealthReport(new Dictionary<string, HealthReportEntry> { [check] = entry }, TimeSpan.Zero));
     }
 
     // Names, states and figures only: an exception's text may name hosts and users.

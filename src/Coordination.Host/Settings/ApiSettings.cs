@@ -34,7 +34,8 @@ internal sealed class ApiSettings
     /// <summary>Reads the files. Each fault begins with the name of a setting.</summary>
     public IEnumerable<string> Faults(OidcSettings? oidc)
     {
-        var options = new CoordinationApiOptions();
+        // Without a file, a program's agents become the entries later.
+        var options = new CoordinationApiOptions { IsLocal = string.IsNullOrWhiteSpace(ToolsFile) };
         ApplyTo(options);
         foreach (var fault in options.Read().Faults)
             yield return fault;

@@ -1,3 +1,4 @@
+using Coordination.Gateway;
 using Coordination.Persistence;
 using Npgsql;
 
@@ -10,6 +11,9 @@ internal enum Needs
     None = 0,
     Database = 1,
     Broker = 2,
+
+    /// <summary>The command is a host without a broker, and reads a host's other settings.</summary>
+    EmbeddedHost = 4,
 }
 
 /// <summary>The checked settings of one command.</summary>
@@ -45,6 +49,8 @@ internal sealed record HostSettings
 
     /// <summary><c>line</c>, <c>json</c>, or null: by where standard error goes.</summary>
     public string? LogFormat { get; init; }
+
+    public GatewaySettings Gateway { get; init; } = new();
 
     public MonitorSettings Monitor { get; init; } = new();
 

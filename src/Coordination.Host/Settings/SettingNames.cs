@@ -21,6 +21,10 @@ internal static class SettingNames
     /// <summary>The leases and grace periods of a gateway.</summary>
     public const string Worker = "Coordination:Worker";
 
+    /// <summary>How a gateway supervises its program.</summary>
+    public const string Gateway = "Coordination:Gateway";
+    public const string GatewayUrls = "Coordination:Gateway:Urls";
+
     /// <summary>A file with voters and policies.</summary>
     public const string ConsensusFile = "Coordination:ConsensusFile";
 
@@ -56,6 +60,7 @@ internal static class SettingNames
         Runs,
         Guard,
         Worker,
+        Gateway,
         ConsensusFile,
         Monitor,
         Mcp,

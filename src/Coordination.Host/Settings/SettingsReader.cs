@@ -91,17 +91,21 @@ internal static class SettingsReader
         if (settings.LogFormat is not (null or "line" or "json"))
             problems.Add($"{SettingNames.LogFormat} (--log-format) is \"{settings.LogFormat}\": it must be line or json.");
         UnknownSettings(configuration, problems);
-        Urls(settings.Urls, problems);
+        Urls(SettingNames.Urls, settings.Urls, problems);
+        SettingSection.Bind(configuration.GetSection(SettingNames.Gateway), settings.Gateway, problems);
+        problems.AddRange(settings.Gateway.Faults().Select(fault => $"{SettingNames.Gateway}:{fault}"));
+        Urls(SettingNames.GatewayUrls, settings.Gateway.Urls ?? "", problems);
         Section<OutboxOptions>(configuration, SettingNames.Outbox, problems);
         Section<RunsOptions>(configuration, SettingNames.Runs, problems);
         Section<GuardOptions>(configuration, SettingNames.Guard, problems);
         Section<Workers.WorkerOptions>(configuration, SettingNames.Worker, problems);
         settings = settings with { Monitor = Monitor(configuration, problems) };
-        if (needs.HasFlag(Needs.Broker) && configuration[SettingNames.ConsensusFile] is { Length: > 0 } consensus)
+        var mayHost = needs.HasFlag(Needs.Broker) || needs.HasFlag(Needs.EmbeddedHost);
+        if (mayHost && configuration[SettingNames.ConsensusFile] is { Length: > 0 } consensus)
             problems.AddRange(
                 ConsensusFile.Read(consensus, new ConsensusOptions()).Select(fault => $"{SettingNames.ConsensusFile}: {fault}")
             );
-        if (needs.HasFlag(Needs.Broker))
+        if (mayHost)
             settings = settings with { Mcp = Mcp(configuration, settings.Monitor, problems), Api = Api(configuration, problems) };
         if (needs.HasFlag(Needs.Database))
         {
@@ -190,15 +194,13 @@ internal static class SettingsReader
         return string.IsNullOrWhiteSpace(api.ToolsFile) ? null : api;
     }
 
-    private static void Urls(string urls, List<string> problems)
+    private static void Urls(string setting, string urls, List<string> problems)
     {
         foreach (var url in urls.Split(';', StringSplitOptions.RemoveEmptyEntries))
         {
             var readable = url.Replace("://*", "://any", StringComparison.Ordinal).Replace("://+", "://any", StringComparison.Ordinal);
             if (!Uri.TryCreate(readable, UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https"))
-                problems.Add(
-                    $"{SettingNames.Urls} (--urls) holds \"{url}\": expected http://address:port, for example {HostSettings.DefaultUrls}."
-                );
+                problems.Add($"{setting} (--urls) holds \"{url}\": expected http://address:port, for example {HostSettings.DefaultUrls}.");
         }
     }
 

@@ -17,7 +17,8 @@ internal static class DatabaseProbe
         {
             Pooling = false,
             Enlist = false,
-            Timeout = Math.Clamp(settings.Database.Timeout, 1, SecondsPerLook),
+            Timeout =
+                settings.Database.ShouldSerialize("Timeout") && settings.Database.Timeout > 0 ? settings.Database.Timeout : SecondsPerLook,
         };
         try
         {

@@ -33,6 +33,9 @@ internal sealed record ReleaseDefaults(string Release)
             RefusesRepeatedEffects = true,
             RefusesUnrecordedWork = true,
             AbortsLosingReads = true,
+            RestartsPrograms = true,
+            GatewayWaitsForMigrations = true,
+            ExtendsShutdownTimeout = true,
         };
 
     public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Newest];
@@ -89,6 +92,15 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether a read in Python or TypeScript is aborted when the code that has started it returns.</summary>
     public bool AbortsLosingReads { get; private init; }
+
+    /// <summary>Whether a gateway restarts a program that has crashed, instead of exiting.</summary>
+    public bool RestartsPrograms { get; private init; }
+
+    /// <summary>Whether a gateway waits for missing migrations, instead of exiting.</summary>
+    public bool GatewayWaitsForMigrations { get; private init; }
+
+    /// <summary>Whether a worker extends its application's default shutdown timeout to cover its grace periods. Otherwise it warns.</summary>
+    public bool ExtendsShutdownTimeout { get; private init; }
 
     /// <summary>Returns null if this release does not know them.</summary>
     public static ReleaseDefaults? Find(string release) => All.FirstOrDefault(defaults => defaults.Release == release.Trim());

@@ -54,9 +54,9 @@ internal sealed class Announcer(
     }
 
     /// <summary>Capped, because hosts of earlier releases consider a worker gone after 90 s of silence.</summary>
-    private TimeSpan Interval => options.AnnounceInterval < MostSilence ? options.AnnounceInterval : MostSilence;
+    private TimeSpan Interval => options.AnnounceInterval < MaxInterval ? options.AnnounceInterval : MaxInterval;
 
-    private static readonly TimeSpan MostSilence = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(30);
 
     internal async Task AnnounceAsync(bool mandatory, CancellationToken cancellationToken)
     {

@@ -19,7 +19,7 @@ internal sealed class CommandBatches(AgentRegistration agent, StepIntake intake,
             ? ExecuteCommand.From(execute)
             : CompensateCommand.From((CompensateStep)message.Body);
         // The host has stored the claim of a command with locks.
-        if (step.FencingToken is not null || agent.Slots.AreBehind || stop.Token.IsCancellationRequested)
+        if (step.FencingToken is not null || agent.Slots.AreBehind || !stop.AcceptsWork)
         {
             return false;
         }

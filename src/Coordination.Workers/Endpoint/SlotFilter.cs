@@ -24,7 +24,10 @@ internal sealed class SlotFilter(AgentRegistration agent, WorkerStop stop, Worke
         }
 
         var isEarly = Arrival.Of(context.ReceiveContext).Early is not null;
-        using var slot = isEarly || HoldsLocks(context) ? TakeFree() : await WaitAsync(Patience(context), context.CancellationToken);
+        using var slot =
+            isEarly || HoldsLocks(context) || !stop.AcceptsWork
+                ? TakeFree()
+                : await WaitAsync(Patience(context), context.CancellationToken);
         if (slot is null && isEarly)
         {
             // A command that must wait for a slot is delivered after its sender's commit instead.
@@ -41,8 +44,7 @@ internal sealed class SlotFilter(AgentRegistration agent, WorkerStop stop, Worke
 
     public void Probe(ProbeContext context) => context.CreateFilterScope("agentSlot");
 
-    private SlotHold? TakeFree() =>
-        !agent.Slots.AreBehind && !stop.Token.IsCancellationRequested && agent.Slots.TryTake() ? new SlotHold(agent.Slots) : null;
+    private SlotHold? TakeFree() => !agent.Slots.AreBehind && stop.AcceptsWork && agent.Slots.TryTake() ? new SlotHold(agent.Slots) : null;
 
     /// <summary>The host has stored the claim of such a command, and it goes first. Its message must not wait in line to announce that.</summary>
     private static bool HoldsLocks(ConsumeContext context) =>

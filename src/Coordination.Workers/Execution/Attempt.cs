@@ -43,6 +43,12 @@ internal sealed class Attempt : IDisposable
     /// <summary>An attempt of a disposed host counts as lost, which forbids every write.</summary>
     public Func<bool> IsHostDisposed { get; init; } = static () => false;
 
+    /// <summary>Whether the process with the agent's code has died. The claim then keeps its owner, so that its takeover counts as a crash.</summary>
+    public bool HasCrashed { get; private set; }
+
+    /// <summary>The outcome is stored only after this task, so that no retry starts beside a subprocess of the agent.</summary>
+    public Task ProcessesEnded { get; set; } = Task.CompletedTask;
+
     public CancellationToken Stopped => stop.Token;
 
     public StopCause Cause
@@ -144,6 +150,13 @@ internal sealed class Attempt : IDisposable
         {
             Stop(StopCause.TimedOut);
         }
+    }
+
+    /// <summary>Forbids every further write, as if this process had died together with the agent's.</summary>
+    public void Crash()
+    {
+        HasCrashed = true;
+        Stop(StopCause.LeaseLost);
     }
 
     /// <summary>Fires the agent's token. A lost lease overrides other causes, because it forbids every write.</summary>

@@ -156,7 +156,7 @@ internal sealed partial class AttemptRunner
 
     private string Fenced(Attempt attempt)
     {
-        if (services.IsDisposed())
+        if (services.IsDisposed() || attempt.HasCrashed)
         {
             return "lost";
         }

@@ -60,8 +60,8 @@ internal sealed partial class AttemptRunner(
             return;
         }
 
-        // The shutdown began while the claim was being committed, so its grace period does not cover this attempt.
-        if (stop.Token.IsCancellationRequested)
+        // The shutdown or the pause began while the claim was being committed, so no grace period covers this attempt.
+        if (!stop.AcceptsWork)
         {
             attempt.Stop(StopCause.Shutdown);
         }
@@ -85,6 +85,11 @@ internal sealed partial class AttemptRunner(
         slots.Ahead.Leave();
         if (hasSlot)
         {
+            if (stop.PauseReason is not null)
+            {
+                attempt.Stop(StopCause.Shutdown);
+            }
+
             attempt.RestartClock();
             await RunAsync(attempt);
             return;
@@ -119,6 +124,7 @@ internal sealed partial class AttemptRunner(
             await progress.CloseAsync();
             agent.Slots.Ahead.Measure(time.GetElapsedTime(started));
             isSlotReleased = ended is AttemptOutcome.Reply && agentEnds.IsCompleted && agent.Slots.TryReleaseBeforeReply();
+            await attempt.ProcessesEnded;
             outcome = await SettleAsync(attempt, attempt.Cause == StopCause.LeaseLost ? new AttemptOutcome.Fenced() : ended, progress);
         }
         catch (Exception) when (services.IsDisposed())

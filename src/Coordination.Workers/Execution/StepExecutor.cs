@@ -11,6 +11,7 @@ internal sealed class StepExecutor(
     BodyStore bodies,
     KnownStops stops,
     WorkerIdentity identity,
+    WorkerOptions options,
     ILoggerFactory loggers
 )
 {
@@ -122,7 +123,7 @@ internal sealed class StepExecutor(
                 StopCause.CancelRequested => Failed(AttemptFailures.Cancelled, null),
                 StopCause.TimedOut => Failed(AttemptFailures.TimedOut, null),
                 StopCause.None when effects?.BackoffAfter(exception, agent.Options) is { } backoff => new AttemptOutcome.Suspend(backoff),
-                _ => Failed(Classify(exception), exception),
+                _ => Failed(Revealed(Classify(exception), exception), exception),
             };
         }
 
@@ -143,6 +144,10 @@ internal sealed class StepExecutor(
                         : null,
             };
     }
+
+    /// <summary>Adds the exception's message to a verdict, if the settings allow that.</summary>
+    private Verdict Revealed(Verdict verdict, Exception error) =>
+        options.RevealsErrors ? verdict with { Detail = verdict.Detail ?? Text.Bounded($"Unhandled {error.Message}", 500) } : verdict;
 
     /// <summary>How a signal suspends the attempt; null if it does not, for example because a vote cannot ask a question.</summary>
     public static AttemptOutcome? Suspended(StepCommand command, Exception signal, StopCause cause) =>

@@ -4,12 +4,13 @@ namespace Coordination.Workers;
 
 /// <summary>
 /// Health check <c>agents</c>. It is unhealthy when lease renewals have failed for so long that running work is lost, or when agents that ignore
-/// cancellation hold every slot of their type. Only a restart frees those slots.
+/// cancellation hold every slot of their type. Only a restart frees those slots. It is also unhealthy while the intake is paused.
 /// </summary>
 internal sealed class WorkerHealth(
     IEnumerable<AgentRegistration> agents,
     LeaseRenewer keeper,
     RunningAttempts running,
+    WorkerStop stop,
     WorkerOptions options
 ) : IHealthCheck
 {
@@ -26,6 +27,7 @@ internal sealed class WorkerHealth(
         var hanging = types.Where(agent => agent.Slots.Hanging > 0).ToList();
         var result = keeper.Failing switch
         {
+            null when stop.PauseReason is { } reason => HealthCheckResult.Unhealthy(reason, null, data),
             null when hanging.Find(agent => agent.Slots.Hanging >= agent.Slots.Count) is { } full => HealthCheckResult.Unhealthy(
                 $"Agent {full.Type} cannot accept work: all of its {full.Slots.Count} slots are held by attempts that ignore cancellation. "
                     + "Restart the process, and make the agent observe its cancellation token.",

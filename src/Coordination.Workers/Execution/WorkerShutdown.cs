@@ -19,14 +19,20 @@ internal sealed class WorkerShutdown(
     ILogger<WorkerShutdown> logger
 ) : IHostedLifecycleService
 {
+    /// <summary>How long the worker waits for the commits that release its cancelled attempts.</summary>
+    public static readonly TimeSpan ReleaseTime = TimeSpan.FromSeconds(2);
+
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
         stop.Begin();
-        await EndAttemptsAsync(cancellationToken);
+        await EndAttemptsAsync(endProcesses: null, cancellationToken);
         await backends.LeaveAsync(cancellationToken);
     }
 
-    private async Task EndAttemptsAsync(CancellationToken cancellationToken)
+    /// <summary>Lets the running attempts finish, and releases those that exceed the grace period.</summary>
+    /// <param name="endProcesses">Ends the other processes in which cancelled agents run. Their claims are released afterwards.</param>
+    /// <param name="cancellationToken">Ends the grace period.</param>
+    public async Task EndAttemptsAsync(Func<Task>? endProcesses, CancellationToken cancellationToken)
     {
         var attempts = running.All;
         if (attempts.Count == 0)
@@ -39,12 +45,20 @@ internal sealed class WorkerShutdown(
 
         // Deliveries in flight may have made more claims, which are being released.
         attempts = running.All;
+        var processesEnded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         foreach (var attempt in attempts)
         {
+            attempt.ProcessesEnded = endProcesses is null ? attempt.ProcessesEnded : processesEnded.Task;
             attempt.Stop(StopCause.Shutdown);
         }
 
-        await WaitAsync(attempts, options.CancelGrace + TimeSpan.FromSeconds(2), cancellationToken);
+        if (attempts.Count > 0 && endProcesses is not null)
+        {
+            await endProcesses();
+        }
+
+        processesEnded.SetResult();
+        await WaitAsync(attempts, options.CancelGrace + ReleaseTime, cancellationToken);
     }
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

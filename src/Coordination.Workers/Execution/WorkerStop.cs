@@ -1,14 +1,24 @@
 namespace Coordination.Workers;
 
-/// <summary>Signals that this process is shutting down and accepts no more work.</summary>
+/// <summary>Signals that this process accepts no more work, because it is shutting down or has paused its intake.</summary>
 internal sealed class WorkerStop : IDisposable
 {
     private readonly CancellationTokenSource source = new();
+    private string? pauseReason;
 
     public WorkerStop() => Token = source.Token;
 
-    /// <summary>Remains usable after disposal, when a claim may still be committed.</summary>
+    /// <summary>Fires at the shutdown. It remains usable after disposal, when a claim may still be committed.</summary>
     public CancellationToken Token { get; }
+
+    /// <summary>Why the worker leaves new work to other workers for now; null if it does not.</summary>
+    public string? PauseReason
+    {
+        get => Volatile.Read(ref pauseReason);
+        set => Interlocked.Exchange(ref pauseReason, value);
+    }
+
+    public bool AcceptsWork => PauseReason is null && !Token.IsCancellationRequested;
 
     public void Begin() => source.Cancel();
 

@@ -249,7 +249,9 @@ public static class WorkerServiceCollectionExtensions
         services.AddHostedService(provider => provider.GetRequiredService<ClaimRecovery>());
         services.AddHostedService(provider => provider.GetRequiredService<EffectRetention>());
         services.AddHostedService(provider => provider.GetRequiredService<Announcer>());
-        services.AddHostedService<WorkerShutdown>();
+        services.AddSingleton<WorkerShutdown>();
+        services.AddHostedService(provider => provider.GetRequiredService<WorkerShutdown>());
+        services.AddHostedService<OuterLimits>();
         services.AddHostedService<SetupCheck>();
         services.AddOwnHealthCheck<WorkerHealth>("agents");
     }

@@ -55,6 +55,12 @@ public sealed class WorkerOptions
     /// <summary>Whether a step waits for a child run or a message without resuming in between. The test host sets it, because it loses no wake-up.</summary>
     internal bool TrustsWakeUps { get; set; }
 
+    /// <summary>Whether the attempts have ended before the application begins to stop, as in a gateway.</summary>
+    internal bool DrainsBeforeShutdown { get; set; }
+
+    /// <summary>Whether a run gets the message of an unhandled exception, which may hold secrets. Only <c>coordination dev</c> sets it.</summary>
+    internal bool RevealsErrors { get; set; }
+
     /// <summary>Lists the settings that are out of range.</summary>
     internal IEnumerable<string> Problems()
     {

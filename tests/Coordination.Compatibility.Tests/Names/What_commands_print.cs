@@ -16,6 +16,7 @@ public sealed partial class What_commands_print(Served served) : IDisposable
     [
         "host",
         "dev",
+        "serve",
         "gateway",
         "monitor",
         "contracts accept",
@@ -37,6 +38,7 @@ public sealed partial class What_commands_print(Served served) : IDisposable
         Keep("migrate", served.Migrated.Applied);
         await PrintAsync("health", $"--url {served.Url}");
         await PrintAsync("pipeline");
+        await PrintAsync("init", $"python {Path.Combine(folder.FullName, "project")}");
         await PrintAsync("agents list");
         await PrintAsync("an error", "runs show 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55", bare: true);
         await RunsAsync();

@@ -18,7 +18,9 @@ internal sealed class Installation(Sdk sdk, IHost host, Uri broker, string datab
 
     public List<Case> Cases { get; } = [];
 
-    private RunClient Runs => host.Services.GetRequiredService<RunClient>();
+    public IEnumerable<(string Name, string Value)> Login => login;
+
+    public RunClient Runs => host.Services.GetRequiredService<RunClient>();
 
     public static async Task<Installation> StartAsync(string sdk)
     {
@@ -40,7 +42,7 @@ internal sealed class Installation(Sdk sdk, IHost host, Uri broker, string datab
         var rabbit = await TestServers.Rabbit(TestContext.Current.CancellationToken);
         var management = $"http://{rabbit.Amqp.UserInfo}@{rabbit.Management.Authority}";
         using var command = new Child(
-            [.. Tool, "teams", "add", $"t{Guid.NewGuid():N}"[..12], "--agents", "caller,counter", "--management", management],
+            [.. Tool, "teams", "add", $"t{Guid.NewGuid():N}"[..12], "--agents", "caller,counter,errand", "--management", management],
             login
         );
         (await command.ExitCodeAsync()).ShouldBe(0, command.Output);

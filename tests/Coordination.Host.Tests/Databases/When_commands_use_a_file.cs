@@ -128,6 +128,53 @@ public sealed class When_commands_use_a_file(When_commands_use_a_file.Embedded a
     }
 
     [Fact]
+    public async Task Another_process_manages_a_schedule()
+    {
+        var plan = application.PathOf("plan.json");
+        await File.WriteAllTextAsync(
+            plan,
+            """{"name":"nightly","steps":[{"id":"one","agentType":"payer","input":{"yes":true}}]}""",
+            Cancel
+        );
+
+        await application.DoAsProcessAsync($"schedules add nightly {plan} --cron @yearly");
+        await application.DoAsync("schedules pause nightly");
+        var run = (await application.RunAsProcessAsync("schedules run nightly --json")).Json.GetProperty("runId").GetGuid();
+
+        (await application.EndAsync(run)).Status.ShouldBe("completed");
+        await application.DoAsync("schedules resume nightly");
+        await application.DoAsync("schedules delete nightly");
+        (await application.JsonAsync("schedules list")).GetArrayLength().ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Another_process_sets_and_removes_an_admission_limit()
+    {
+        await application.DoAsProcessAsync("admission set agent payer --runs 0");
+        await Eventually.Until(async () => !await IsAdmittedAsync(), TimeSpan.FromSeconds(30), "the limit", Cancel);
+
+        await application.DoAsProcessAsync("admission remove agent payer");
+        await Eventually.Until(IsAdmittedAsync, TimeSpan.FromSeconds(30), "the removal", Cancel);
+
+        async Task<bool> IsAdmittedAsync() =>
+            await Record.ExceptionAsync(async () => await application.EndAsync(await application.SubmitAsync("payer"))) is null;
+    }
+
+    [Fact]
+    public async Task Another_process_manages_a_budget()
+    {
+        var budgets = application.Services.GetRequiredService<Workers.BudgetClient>();
+
+        await application.DoAsProcessAsync("budgets set agent asker --tokens 100 --per month");
+        await application.DoAsProcessAsync("budgets raise agent:asker/month --tokens 50");
+
+        (await budgets.ListAsync(Cancel)).ShouldHaveSingleItem().LimitTokens.ShouldBe(150);
+        await application.DoAsync("budgets cancel agent:asker/month");
+        await application.DoAsync("budgets remove agent:asker/month");
+        (await budgets.ListAsync(Cancel)).ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task Every_reading_command_works()
     {
         var run = await application.SubmitAsync("payer");

@@ -220,6 +220,24 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
         }
     }
 
+    [Fact]
+    public async Task A_silent_connection_does_not_delay_it()
+    {
+        using var silent = new System.Net.Sockets.TcpClient();
+        var options = new GatewayOptions { Token = "secret", Listening = address => _ = ConnectBothAsync(address) };
+
+        connection = await ProgramConnection.OpenAsync(options, Token);
+
+        using var reader = new StreamReader(silent.GetStream());
+        (await reader.ReadToEndAsync(Token)).ShouldContain("already serves another program");
+
+        async Task ConnectBothAsync(System.Net.IPEndPoint address)
+        {
+            await silent.ConnectAsync(address, Token);
+            await program.ServeAsync(address, ScriptedProgram.Hello);
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         if (host is not null)

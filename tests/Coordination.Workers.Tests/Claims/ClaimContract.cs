@@ -425,6 +425,7 @@ public abstract partial class ClaimContract : IAsyncLifetime
                 [node.Agent],
                 node.Get<LeaseRenewer>(),
                 node.Get<RunningAttempts>(),
+                node.Get<WorkerStop>(),
                 node.Get<WorkerOptions>()
             ).CheckHealthAsync(new HealthCheckContext());
     }

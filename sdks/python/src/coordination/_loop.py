@@ -1,6 +1,7 @@
 """The event loop on which agents run."""
 
 import asyncio
+import functools
 import threading
 from collections.abc import Callable
 from contextvars import Context, copy_context
@@ -20,7 +21,7 @@ class ActivationLoop(asyncio.SelectorEventLoop):
     ) -> asyncio.Handle:
         if scope := _scope_of(context):
             scope.activity.mark()
-        return super().call_soon(callback, *args, context=context)
+        return super().call_soon(_contained(callback, context), *args, context=context)
 
     def call_soon_threadsafe(
         self, callback: Callable[[*Args], object], *args: *Args, context: Context | None = None
@@ -32,12 +33,12 @@ class ActivationLoop(asyncio.SelectorEventLoop):
                 # The thread's job keeps the activation open, so a request made for it would never be answered.
                 context = copy_context()
                 context.run(FROM_THREAD.set, True)
-        return super().call_soon_threadsafe(callback, *args, context=context)
+        return super().call_soon_threadsafe(_contained(callback, context), *args, context=context)
 
     def call_at(
         self, when: float, callback: Callable[[*Args], object], *args: *Args, context: Context | None = None
     ) -> asyncio.TimerHandle:
-        timer = super().call_at(when, callback, *args, context=context)
+        timer = super().call_at(when, _contained(callback, context), *args, context=context)
         # Only its callback's name shows that a timer is a time limit.
         if _scope_of(context) and getattr(callback, "__name__", "") in ("_on_timeout", "_release_waiter"):
             TIME_LIMITS.set((*running_time_limits(), timer))
@@ -61,6 +62,19 @@ class ActivationLoop(asyncio.SelectorEventLoop):
             return super().run_in_executor(executor, func, *args)
         submit = super().run_in_executor
         return scope.activity.in_order(Context().run(lambda: submit(executor, func, *args)))
+
+
+def _contained(callback: Callable[..., object], context: Context | None) -> Any:
+    """asyncio lets `SystemExit` and `KeyboardInterrupt` of any task or callback end the loop, with all other steps."""
+    scope = SCOPE.get() if context is None else context.get(SCOPE)
+    return callback if scope is None else functools.partial(_run_contained, scope, callback)
+
+
+def _run_contained(scope: Scope, callback: Callable[..., object], *args: object) -> None:
+    try:
+        callback(*args)
+    except (SystemExit, KeyboardInterrupt) as error:
+        scope.exit(error)
 
 
 def _scope_of(context: Context | None) -> Scope | None:

@@ -78,12 +78,8 @@ def _is_forgotten(task: asyncio.Task[Any] | None) -> bool:
     return not (task.is_awaited or task.done()) or _is_forgotten(task.parent)
 
 
-async def _without_exit(code: Callable[[], Awaitable[Json]]) -> Json:
-    """A task passes `SystemExit` on to the event loop, which would end all other steps."""
-    try:
-        return await code()
-    except SystemExit as error:
-        raise RuntimeError(f"The code has called sys.exit({error.code!r}).") from error
+async def _awaiting(code: Callable[[], Awaitable[Json]]) -> Json:
+    return await code()
 
 
 @dataclass(frozen=True, slots=True)
@@ -138,6 +134,7 @@ class Scope:
         self._last_id = 0
         self._in_activation = False
         self._main: asyncio.Task[Json] | None = None
+        self._exit: RuntimeError | None = None
 
     @property
     def is_step(self) -> bool:
@@ -155,7 +152,7 @@ class Scope:
         context.run(AFTER.set, 0)
         context.run(TIME_LIMITS.set, ())
         self._in_activation = True
-        self._main = asyncio.get_running_loop().create_task(_without_exit(code), context=context)
+        self._main = asyncio.get_running_loop().create_task(_awaiting(code), context=context)
         self._main.add_done_callback(self._return, context=context)
 
     def notify(self, op: str, /, **members: Json) -> int:
@@ -219,6 +216,15 @@ class Scope:
             wire |= _failures.call_facts(error, wire["kind"], self.sent, records_errors=self.has_new_defaults)
         self.notify("return", error=wire)
 
+    def exit(self, error: SystemExit | KeyboardInterrupt) -> None:
+        """Cancel the scope's code and fail it, instead of ending the process."""
+        if self._exit is None:
+            cause = f"called sys.exit({error.code!r})" if isinstance(error, SystemExit) else "raised KeyboardInterrupt"
+            self._exit = RuntimeError(f"The code has {cause}.")
+            # Only the place counts. The exit's own causes say nothing about what a function has done.
+            self._exit.__traceback__ = error.__traceback__
+            self.abort()
+
     def abort(self) -> None:
         if self._main is not None:
             self._main.cancel()
@@ -254,6 +260,8 @@ class Scope:
     def _return(self, main: asyncio.Task[Json]) -> None:
         try:
             value = main.result()
+            if self._exit:
+                raise self._exit
             # A call's function may have acted, so it must not report a certain failure.
             if self.unawaited and self.is_step:
                 raise PermanentFailure(next(iter(self.unawaited.values())))
@@ -269,7 +277,7 @@ class Scope:
             if isinstance(error, Unrecordable) and error.is_result and not self.is_step:
                 self.notify("return", value=None, unrecordable=str(error))
             else:
-                self.fail(error)
+                self.fail(self._exit or error)
 
     def _flush(self) -> None:
         if not self.closed and (self._batch or self._in_activation):

@@ -9,6 +9,7 @@ from contextlib import suppress
 from typing import Any, NoReturn
 
 from ._command import HOW_TO_GET_THE_COMMAND
+from ._forks import detach_forks
 from ._loop import ActivationLoop
 from ._worker import Worker
 from .agents import Agent
@@ -26,15 +27,17 @@ def serve(agents: Iterable[Agent[Any, Any]], *, backends: Iterable[Backend] = ()
     If there is no gateway, or it refuses the agents, the process exits with code 2.
     """
     worker = Worker(agents, backends=backends, defaults=defaults)
+    # The runner installs a handler of its own for SIGINT.
+    handlers = {number: signal.getsignal(number) for number in (signal.SIGTERM, signal.SIGINT)}
     try:
         with asyncio.Runner(loop_factory=ActivationLoop) as runner:
-            runner.run(_serve(worker))
+            runner.run(_serve(worker, handlers))
     except GatewayError as error:
         print(error, file=sys.stderr)
         raise SystemExit(2) from None
 
 
-async def _serve(worker: Worker) -> None:
+async def _serve(worker: Worker, handlers: dict[signal.Signals, Any]) -> None:
     address, token = os.environ.get("COORDINATION_GATEWAY"), os.environ.get("COORDINATION_GATEWAY_TOKEN")
     if not address or not token:
         raise GatewayError(
@@ -48,7 +51,9 @@ async def _serve(worker: Worker) -> None:
     def drain(*_: object) -> None:
         loop.call_soon_threadsafe(worker.send, {"type": "drain"})
 
-    handlers = {number: signal.signal(number, drain) for number in (signal.SIGTERM, signal.SIGINT)}
+    for number in handlers:
+        signal.signal(number, drain)
+    detach_forks(worker, drain, handlers)
     try:
         if not await worker.run():
             _crash()

@@ -93,6 +93,11 @@ class Worker:
     def send(self, message: JsonObject) -> None:
         self._write(encode(message))
 
+    @property
+    def descriptor(self) -> int:
+        """The file descriptor of the connection, or -1 after its end."""
+        return int(self._writer.get_extra_info("socket").fileno())
+
     def close(self) -> None:
         self._writer.close()
         while self._scopes:
@@ -113,7 +118,9 @@ class Worker:
         scope = self._scopes.get(message.get("scope", -1))
         match message["type"]:
             case "start":
-                self._new_scope(message, message).run(lambda: self._agents[message["contract"]]._run(message))
+                self._new_scope(message, message).run(lambda: self._start(message))
+            case "ping":
+                self.send({"type": "pong"})
             case "call":
                 parent = self._scopes.get(message["of"])
                 pending = parent.pending.get(message["request"]) if parent else None
@@ -138,6 +145,11 @@ class Worker:
                 pass
             case _ if self._on_message:
                 self._on_message(message)
+
+    async def _start(self, message: JsonObject) -> Json:
+        # If the agent blocks the loop, the gateway must know that this step is not one of those that wait behind it.
+        self.send({"type": "started", "scope": message["scope"]})
+        return await self._agents[message["contract"]]._run(message)
 
     def _new_scope(self, message: JsonObject, start: JsonObject) -> Scope:
         scope = self._scopes[message["scope"]] = Scope(message["scope"], start, self._write)

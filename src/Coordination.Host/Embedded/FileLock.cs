@@ -1,14 +1,14 @@
 using Coordination.Host.CommandLine;
 using Coordination.Host.Settings;
 
-namespace Coordination.Host.Development;
+namespace Coordination.Host.Serving;
 
-/// <summary>Keeps a second <c>dev</c> off a file. At its start, it would release the claims of the first, whose calls may be acting.</summary>
-internal static class DevFile
+/// <summary>Keeps a second <c>dev</c> or <c>serve</c> off a file. At its start, it would release the claims of the first, whose calls may be acting.</summary>
+internal static class FileLock
 {
     /// <summary>Creates the file's folder, and returns the lock. The system releases it when the process dies.</summary>
     /// <exception cref="CommandFailure">The file is in use, or its folder cannot be written.</exception>
-    public static FileStream Lock(string file)
+    public static FileStream Take(string file)
     {
         if (Directory.Exists(file))
             throw new CommandFailure(ExitCode.Usage, $"{file} is a folder. Give --database a file.");
@@ -27,7 +27,7 @@ internal static class DevFile
         {
             throw new CommandFailure(
                 ExitCode.Failed,
-                $"Another `coordination dev` is using {file}. Stop it, or give another file with --database.",
+                $"Another `coordination dev` is using {file}, or a `coordination serve`. Stop it, or give another file with --database.",
                 inner: error
             );
         }

@@ -1,0 +1,133 @@
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Gateway;
+
+/// <summary>Lets a worker take steps only while its program answers, and ends its attempts when the program stops or crashes.</summary>
+internal sealed class ProgramWorker(
+    WorkerStop intake,
+    RunningAttempts running,
+    WorkerShutdown shutdown,
+    ClaimStore claims,
+    EndsHere ends,
+    WorkerOptions options,
+    GatewaySettings settings,
+    ILogger<ProgramWorker> logger
+)
+{
+    private static readonly TimeSpan PingInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan ScopePollInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Keeps a late answer to a ping from resuming the intake of a program that is ending.</summary>
+    private readonly Lock gate = new();
+    private bool isEnding;
+
+    /// <summary>The program's current process.</summary>
+    public ProgramConnection Program { get; private set; } = null!;
+
+    /// <summary>Gives all new steps to this process, which must serve the same agents as the previous one.</summary>
+    public void Attach(ProgramConnection program)
+    {
+        lock (gate)
+        {
+            (Program, isEnding, intake.PauseReason) = (program, false, null);
+        }
+
+        program.Welcome();
+        ends.Wake();
+        _ = program.HasHeartbeat ? Detached.Run(() => WatchAsync(program)) : null;
+    }
+
+    /// <summary>Lets the running steps finish, and ends the program.</summary>
+    public async Task DrainAsync()
+    {
+        EndIntake("The program is stopping.");
+        await shutdown.EndAttemptsAsync(EndAfterCancellationAsync, CancellationToken.None);
+        await Program.DisposeAsync();
+    }
+
+    /// <summary>Fences the attempts before it returns its task, and then kills what is left of the program.</summary>
+    /// <param name="ownsProcesses">Whether that kill is certain, so that other attempts need not wait for the leases.</param>
+    public async Task CrashAsync(bool ownsProcesses)
+    {
+        EndIntake("The program is not running.");
+        var attempts = running.All.ToList();
+        attempts.ForEach(attempt => attempt.Crash());
+        await Program.DisposeAsync();
+        try
+        {
+            // The lease of a step that has crashed repeatedly is its backoff, in which the other steps finish.
+            var others = attempts.Where(attempt => ownsProcesses && !attempt.Claim.Alone);
+            await Task.WhenAll(others.Select(attempt => claims.ExpireAsync(attempt.Claim, CancellationToken.None)));
+        }
+        catch (Exception error)
+        {
+            logger.LogWarning(error, "The interrupted steps resume only when their leases have expired");
+        }
+    }
+
+    private void EndIntake(string reason)
+    {
+        lock (gate)
+        {
+            (isEnding, intake.PauseReason) = (true, reason);
+        }
+    }
+
+    private async Task EndAfterCancellationAsync()
+    {
+        for (var waited = TimeSpan.Zero; waited < options.CancelGrace && Program.HasScopes; waited += ScopePollInterval)
+        {
+            await Task.Delay(ScopePollInterval, CancellationToken.None);
+        }
+
+        await Program.DisposeAsync();
+    }
+
+    /// <summary>Counts intervals instead of reading a clock, so that a pause of the gateway itself is no silence of the program.</summary>
+    private async Task WatchAsync(ProgramConnection program)
+    {
+        using var timer = new PeriodicTimer(PingInterval);
+        var (pong, silence) = (program.PingAsync(), TimeSpan.Zero);
+        while (await timer.WaitForNextTickAsync(CancellationToken.None) && !program.IsClosed)
+        {
+            (pong, silence) = pong.IsCompleted ? (program.PingAsync(), TimeSpan.Zero) : (pong, silence + PingInterval);
+            var isSilent = silence >= settings.UnresponsiveAfter;
+            PauseIntake(isSilent);
+            if (isSilent)
+            {
+                program.Unstarted.Release(running.All);
+            }
+
+            if (silence >= settings.DeadAfter)
+            {
+                program.Lose($"The program has not answered for {silence.TotalSeconds:0} s, and counts as dead.");
+            }
+        }
+    }
+
+    private void PauseIntake(bool isPaused)
+    {
+        lock (gate)
+        {
+            if (isEnding || isPaused == (intake.PauseReason is not null))
+            {
+                return;
+            }
+
+            intake.PauseReason = isPaused ? "The program does not answer." : null;
+        }
+
+        if (isPaused)
+        {
+            logger.LogWarning(
+                "The program has not answered for {Seconds} s, so the gateway takes no new steps. Does a call or a breakpoint block its event loop?",
+                settings.UnresponsiveAfter.TotalSeconds
+            );
+        }
+        else
+        {
+            logger.LogInformation("The program answers again, and the gateway takes new steps");
+            ends.Wake();
+        }
+    }
+}

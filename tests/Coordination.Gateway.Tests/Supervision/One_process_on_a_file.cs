@@ -1,0 +1,122 @@
+using System.Net;
+using System.Text.Json;
+using Coordination.Testing;
+
+namespace Coordination.Gateway.Tests.Supervision;
+
+[Trait("tier", "ci")]
+public sealed class One_process_on_a_file : IDisposable
+{
+    private readonly Workspace workspace = new();
+
+    private static string[] Python => Sdk.Named("python").Errands;
+
+    public void Dispose() => workspace.Dispose();
+
+    [Fact]
+    public async Task Serves_only_authenticated_callers_in_production_and_keeps_errors_from_them()
+    {
+        workspace.Variables["Coordination__Monitor__AllowAnonymous"] = "viewer";
+        var open = workspace.Start([Workspace.Tool, "serve", "--database", "shop.db", "--", .. Python]);
+        (await open.ExitCodeAsync()).ShouldBe(2);
+        open.Output.ShouldContain("Access to the HTTP API is not configured");
+        var commands = ManualBlock
+            .Of("docs/operating/one-process.md")
+            .Single(block => block.Mark == ManualBlock.SdkCommands)
+            .Text.Replace("--file tokens.json", "--file tokens.json --json > added.json")
+            .Replace("8080 -- python agent.py", $"{workspace.Port} --monitor -- \"$@\"");
+
+        await workspace.Start(["sh", "-ec", commands, "sh", .. Python]).LineAsync("Started on");
+
+        await workspace.AnswersAsync("/coordination/api/v1/me", HttpStatusCode.OK);
+        await workspace.AnswersAsync("/api/v1/agents", HttpStatusCode.Unauthorized);
+        var token = JsonElement.Parse(await File.ReadAllTextAsync(workspace.PathOf("added.json"))).GetProperty("token").GetString();
+        workspace.Http.DefaultRequestHeaders.Authorization = new("Bearer", token);
+        (await workspace.ErrandAsync("nothing")).Status.ShouldBe("completed");
+        (await workspace.ErrandAsync("throw")).Failure.GetRawText().ShouldNotContain("No such order");
+    }
+
+    [Fact]
+    public async Task Shows_a_developer_the_real_error_without_its_escape_sequences()
+    {
+        var dev = await workspace.DevAsync(Python);
+
+        (await workspace.ErrandAsync("throw")).Failure.GetRawText().ShouldContain("ValueError: No such order.");
+
+        await dev.LineAsync("    ValueError: No such order.");
+        dev.Output.Contains('\e').ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Lets_a_developer_call_as_an_end_user()
+    {
+        workspace.Write(
+            "tools.json",
+            """{ "tools": [{ "name": "errand", "description": "Asks.", "agentType": "errand", "role": "authenticated", "callerAnswers": ["confirm"] }] }"""
+        );
+        var dev = await workspace.DevAsync(Python, "--tools", "tools.json", "--caller-role", "authenticated");
+        var run = await workspace.ErrandAsync("ask");
+
+        (await AnswerAsync("confirm")).IsSuccessStatusCode.ShouldBeTrue();
+        await dev.LineAsync("May the customer have it?");
+        (await AnswerAsync("approve")).StatusCode.ShouldBe(HttpStatusCode.Forbidden);
+
+        Task<HttpResponseMessage> AnswerAsync(string questionId) =>
+            workspace.PostAsync(
+                $"runs/{run.Id}/answers",
+                new
+                {
+                    stepId = "call",
+                    questionId,
+                    answer = true,
+                }
+            );
+    }
+
+    [Fact]
+    public async Task Follows_a_developer_s_edits_through_a_syntax_error_and_a_new_agent()
+    {
+        var source = await File.ReadAllTextAsync(Python[^1]);
+        workspace.Write("agent.py", source);
+        var dev = await workspace.DevAsync([.. Python[..^1], "agent.py"], "--watch");
+        var payment = await workspace.SubmitAsync("pay");
+        await dev.LineAsync("Paying");
+
+        workspace.Write("agent.py", "def (");
+        await dev.LineAsync("attempts may finish");
+        workspace.Write("go");
+        await dev.LineAsync("Waiting for a file to change");
+        (await workspace.SettledAsync(payment)).Status.ShouldBe("completed");
+
+        var waiting = await workspace.SubmitAsync("nothing");
+        workspace.Write("agent.py", source.Replace("return os.getpid()", "return 42"));
+        (await workspace.SettledAsync(waiting)).Output.GetInt32().ShouldBe(42);
+
+        workspace.Write("agent.py", source.Replace("errand.v1", "chore.v1"));
+        await dev.LineAsync("agents/chore/runs");
+        (await workspace.SettledAsync(await workspace.SubmitAsync("chore", new { action = "nothing" }))).Status.ShouldBe("completed");
+    }
+
+    /// <summary>Python's other packages come from the tests' own environment.</summary>
+    [Theory]
+    [InlineData("python", "python3 -m pip wheel --no-deps --no-build-isolation --wheel-dir packages", "1 passed")]
+    [InlineData("typescript", "npm pack --ignore-scripts --pack-destination packages", "pass 1")]
+    public async Task Runs_the_project_that_init_has_written_and_its_test_passes(string language, string pack, string passed)
+    {
+        (workspace.Variables["PIP_NO_INDEX"], workspace.Variables["npm_config_prefer_offline"]) = ("1", "true");
+        workspace.Variables["npm_config_audit"] = "false";
+        await workspace.RunAsync("sh", "-c", $"mkdir packages && {pack} '{ManualBlock.Root}/sdks/{language}'");
+
+        var readme = await workspace.RunAsync(Workspace.Tool, "init", language, "--packages", "packages");
+        var commands = string.Concat(readme.Split("```sh").Skip(1).Select(block => block.Split("```")[0]))
+            .Replace("-m venv", "-m venv --system-site-packages")
+            .Replace("dev --watch", $"dev --port {workspace.Port} --watch");
+        var terminal = workspace.Start("sh", "-ec", commands);
+
+        await terminal.LineAsync(passed);
+        var started = await workspace.RunAsync("sh", "-c", (await terminal.LineAsync("curl ")).Replace("curl", "curl -sS --noproxy '*'"));
+        var run = await workspace.SettledAsync(JsonElement.Parse(started).GetProperty("id").GetString()!);
+        run.Output.GetProperty("paid").GetBoolean().ShouldBeTrue();
+        (await workspace.Start(Workspace.Tool, "init", language).ExitCodeAsync()).ShouldBe(2, "it overwrites nothing");
+    }
+}
