@@ -29,7 +29,14 @@ function startAgent() {
   const settings = ['--port', options['dev-port'], '--database', options.database, '--tools', 'tools.json']
   const child = spawn(process.env.COORDINATION_BIN ?? 'coordination', ['dev', ...settings, '--', process.execPath, 'agent.ts'], {
     stdio: ['ignore', 'pipe', 'inherit'],
-    env: { ...process.env, COORDINATION_MODEL_CHAT_URL: options.endpoint ?? `${page}/model`, MODEL: options.model, SHOP: `${page}/shop` },
+    env: {
+      ...process.env,
+      COORDINATION_MODEL_CHAT_URL: options.endpoint ?? `${page}/model`,
+      // This demo is the supervisor, and counts the restarts.
+      Coordination__Gateway__Restart: 'false',
+      MODEL: options.model,
+      SHOP: `${page}/shop`,
+    },
   })
   dev = child
   createInterface(child.stdout).on('line', line => {

@@ -69,12 +69,14 @@ export class Guards {
   }
 
   /** Returns the reason for which the activation's requests must not be sent. */
-  endActivation(pending: Iterable<{ op: string }>): string | undefined {
+  endActivation(pending: Iterable<{ op: string }>, refusesRejections: boolean): string | undefined {
+    const rejections = this.#acts && refusesRejections ? [...this.unhandled.values()] : []
     const skipped = this.#acts && [...this.unawaited.values()].find(name => name === 'ask' || name === 'sleep')
     const timed = this.#timers.some(isRunning) && this.#wait
     this.#timers = []
     this.#wait = undefined
     this.#acts = false
+    if (rejections.length > 0) return `The agent was about to act after an unhandled rejection: ${String(rejections[0])} ${AWAIT_ALL}`
     if (skipped) return `${notAwaited(skipped)} To act meanwhile, pass both to Promise.all.`
     // A model's client has a timer of its own for each call.
     if (timed && ![...pending].some(({ op }) => op === 'model')) {

@@ -13,10 +13,12 @@ import type { CallMessage, DeliverMessage, StartMessage } from './protocol.ts'
 import { UnrecordedWork } from './unrecorded.ts'
 
 // A test may replace the timers later.
-const { setImmediate } = timers
+const { setImmediate, setTimeout } = timers
 
 const MOST_REQUEST_BYTES = 48 * 1024 * 1024
 const MOST_REFUSALS = 100
+/** How long a function may go on after one of its callbacks has thrown. It may be waiting for that very callback. */
+const CALLBACK_GRACE_MS = 5000
 
 /** Where the running code is. */
 export interface Flow {
@@ -128,6 +130,7 @@ export class Scope {
   #flushing = false
   #silent = false
   #hasReturned = false
+  #callbackError: Error | undefined
   #expectsNoCall = false
   #outcome: { value: unknown } | { error: unknown } | undefined
 
@@ -156,7 +159,7 @@ export class Scope {
         const value = (await code()) ?? null
         this.#outcome ??= { value }
       } catch (error) {
-        this.#outcome ??= { error }
+        this.#outcome ??= { error: this.#callbackError ?? error }
       }
       this.#flushSoon()
     })
@@ -178,12 +181,18 @@ export class Scope {
 
   /** Ends the scope with an error that one of its timers or callbacks has thrown, instead of ending the process. */
   failInCallback(error: unknown): void {
-    if (this.#silent || this.#hasReturned || this.#outcome) {
-      return logError(`A callback of run ${this.start?.runId} has thrown after its step or call had ended.`, error)
-    }
-    // A function may go on, so no error of its callback is a certain failure.
-    const uncertain = Object.assign(new Error(`A callback has thrown ${String(error)}`), { stack: (error as Error | undefined)?.stack })
-    this.#outcome = { error: this.isStep ? error : uncertain }
+    const hasEnded = this.#silent || this.#hasReturned || this.#outcome !== undefined
+    if (this.isStep && !hasEnded) return this.#endWith(error)
+    logError(`A callback of run ${this.start?.runId} has thrown.`, error)
+    if (hasEnded || this.#callbackError) return
+    // A function may be acting, so no error of its callback is a certain failure, and its own result still counts.
+    this.#callbackError = new Error(`A callback has thrown ${String(error)}`)
+    this.abort('A callback of the function has thrown.')
+    setTimeout(() => this.#endWith(this.#callbackError), CALLBACK_GRACE_MS).unref()
+  }
+
+  #endWith(error: unknown): void {
+    this.#outcome ??= { error }
     this.#flushSoon()
   }
 
@@ -280,7 +289,7 @@ export class Scope {
   }
 
   #flush(): void {
-    const fault = this.guards.endActivation(this.pending.values())
+    const fault = this.guards.endActivation(this.pending.values(), this.isStep && this.hasNewDefaults)
     if (fault) {
       this.#batch = []
       this.#outcome = { error: mistake(fault, this) }

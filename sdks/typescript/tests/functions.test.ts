@@ -40,3 +40,27 @@ test('a tool gets the further arguments of its framework, which are not recorded
   expect((await gateway.start())[0]?.args).toEqual({ order: 7 })
   expect(await gateway.call()).toMatchObject([{ value: 'call-1' }])
 })
+
+test('it is not requested after a rejection that nothing handles, under the new defaults', async () => {
+  const gateway = await gatewayFor(async ctx => {
+    void Promise.reject(new Error('The check has failed.'))
+    await ctx.effect('pay', 'irreversible', {}, tenant)
+  })
+
+  expect(await gateway.start({ defaults: '0.6' })).toMatchObject([{ error: { message: expect.stringContaining('The check has failed.') } }])
+})
+
+test('its result counts if it returns after one of its timers has thrown', async () => {
+  const gateway = await gatewayFor(ctx =>
+    ctx.effect('pay', 'keyed', {}, async ({ signal }) => {
+      setTimeout(() => JSON.parse('{'))
+      await new Promise(resolve => signal.addEventListener('abort', resolve))
+      return 'paid'
+    }),
+  )
+  await gateway.start({ defaults: '0.6' })
+
+  const requests = await gateway.call()
+
+  expect(requests.length > 0 ? requests : (await gateway.read()).requests).toMatchObject([{ value: 'paid' }])
+})

@@ -3,7 +3,8 @@ namespace Coordination.Gateway;
 /// <summary>The settings under <c>Coordination:Gateway</c>.</summary>
 internal sealed class GatewaySettings
 {
-    private static readonly TimeSpan MaxSilence = TimeSpan.FromDays(1);
+    /// <summary>Below a day, because a bare number counts as days.</summary>
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromHours(12);
 
     /// <summary>Where the probes listen. It is not the host's setting, because a gateway often shares the host's settings and machine.</summary>
     public string? Urls { get; set; }
@@ -22,12 +23,12 @@ internal sealed class GatewaySettings
     {
         if (UnresponsiveAfter < TimeSpan.FromSeconds(1) || UnresponsiveAfter > MaxSilence)
         {
-            yield return $"{nameof(UnresponsiveAfter)} is {UnresponsiveAfter}: it must be from 00:00:01 to one day.";
+            yield return $"{nameof(UnresponsiveAfter)} is {UnresponsiveAfter}: it must be from 00:00:01 to 12:00:00.";
         }
 
         if (DeadAfter < UnresponsiveAfter || DeadAfter > MaxSilence)
         {
-            yield return $"{nameof(DeadAfter)} is {DeadAfter}: it must be from {nameof(UnresponsiveAfter)} ({UnresponsiveAfter}) to one day.";
+            yield return $"{nameof(DeadAfter)} is {DeadAfter}: it must be from {nameof(UnresponsiveAfter)} ({UnresponsiveAfter}) to 12:00:00.";
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -8,6 +9,13 @@ namespace Coordination.Gateway;
 /// <summary>The application around a program: a worker, or a whole installation.</summary>
 internal interface IProgramApplication
 {
+    /// <summary>Whether a file that the running application has read has changed since.</summary>
+    bool IsOutdated => false;
+
+    /// <summary>Finds what would fail <see cref="Build"/>, while the previous application still serves.</summary>
+    /// <exception cref="GatewayException">The program or a file is invalid.</exception>
+    void Check(ProgramConnection program) { }
+
     /// <summary>Builds an application with <see cref="ProgramSupervisor.AddTo"/>.</summary>
     /// <exception cref="GatewayException">The program's <c>hello</c> is invalid.</exception>
     IHost Build(ProgramConnection program);
@@ -45,6 +53,7 @@ internal sealed class ProgramSupervisor(GatewayOptions options, GatewaySettings 
             .AddRemoteAgents(program)
             .AddSingleton(settings)
             .AddSingleton<ProgramWorker>()
+            .AddSingleton<SuspectIsolation>()
             .ConfigureWorkers(worker => worker.DrainsBeforeShutdown = true);
 
     /// <summary>Returns whether the program has stopped gracefully, and false after a crash.</summary>
@@ -56,7 +65,7 @@ internal sealed class ProgramSupervisor(GatewayOptions options, GatewaySettings 
             await StartProgramAsync(cancellationToken);
             while (await ServeApplicationAsync(cancellationToken))
             {
-                logger.LogInformation("The program announces other agents or options, so its worker starts again");
+                logger.LogInformation("The agents or their settings have changed, so the worker starts again");
             }
 
             return program!.Loss is null;
@@ -74,9 +83,10 @@ internal sealed class ProgramSupervisor(GatewayOptions options, GatewaySettings 
     /// <summary>Returns true if a new process needs another application.</summary>
     private async Task<bool> ServeApplicationAsync(CancellationToken cancellationToken)
     {
-        var host = await BuildAsync(cancellationToken);
+        var host = application.Build(program!);
         await using var disposal = (IAsyncDisposable)host;
         var announced = program!.Hello;
+        host.Services.GetRequiredService<Suspects>().Isolate = host.Services.GetRequiredService<SuspectIsolation>().IsolateAsync;
         worker = host.Services.GetRequiredService<ProgramWorker>();
         worker.Attach(program);
         await StartApplicationAsync(host, cancellationToken);
@@ -88,7 +98,10 @@ internal sealed class ProgramSupervisor(GatewayOptions options, GatewaySettings 
             while (await ServeProcessAsync(restarts || NextEdit is not null, stop.Token))
             {
                 await StartProgramAsync(stop.Token);
-                if (!Announcements.All(name => JsonElement.DeepEquals(announced.Value(name), program.Hello.Value(name))))
+                if (
+                    application.IsOutdated
+                    || !Announcements.All(name => JsonElement.DeepEquals(announced.Value(name), program.Hello.Value(name)))
+                )
                 {
                     return true;
                 }
@@ -167,33 +180,18 @@ internal sealed class ProgramSupervisor(GatewayOptions options, GatewaySettings 
             try
             {
                 program = await ProgramConnection.OpenAsync(options with { Lost = OnLost }, either.Token);
+                application.Check(program);
                 return;
             }
             catch (OperationCanceledException) when (!stop.IsCancellationRequested)
             {
                 // The starting process may have read the file before the edit.
             }
-            catch (GatewayException failure) when (NextEdit is not null && failure.InnerException is null)
+            catch (GatewayException failure) when (NextEdit is not null && failure.InnerException is not Win32Exception)
             {
-                // No edit repairs a command that cannot be executed, which has an inner exception.
+                // No edit repairs a command that cannot be executed.
+                await (program?.DisposeAsync() ?? ValueTask.CompletedTask);
                 await AwaitEditAsync(failure, stop);
-            }
-        }
-    }
-
-    private async Task<IHost> BuildAsync(CancellationToken stop)
-    {
-        while (true)
-        {
-            try
-            {
-                return application.Build(program!);
-            }
-            catch (GatewayException refusal) when (NextEdit is not null)
-            {
-                await program!.DisposeAsync();
-                await AwaitEditAsync(refusal, stop);
-                await StartProgramAsync(stop);
             }
         }
     }

@@ -14,6 +14,7 @@ internal sealed class ProgramWorker(
     ILogger<ProgramWorker> logger
 )
 {
+    private const string NotRunning = "The program is not running.";
     private static readonly TimeSpan PingInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ScopePollInterval = TimeSpan.FromMilliseconds(20);
 
@@ -43,13 +44,14 @@ internal sealed class ProgramWorker(
         EndIntake("The program is stopping.");
         await shutdown.EndAttemptsAsync(EndAfterCancellationAsync, CancellationToken.None);
         await Program.DisposeAsync();
+        EndIntake(NotRunning);
     }
 
     /// <summary>Fences the attempts before it returns its task, and then kills what is left of the program.</summary>
     /// <param name="ownsProcesses">Whether that kill is certain, so that other attempts need not wait for the leases.</param>
     public async Task CrashAsync(bool ownsProcesses)
     {
-        EndIntake("The program is not running.");
+        EndIntake(NotRunning);
         var attempts = running.All.ToList();
         attempts.ForEach(attempt => attempt.Crash());
         await Program.DisposeAsync();

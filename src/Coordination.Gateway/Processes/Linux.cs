@@ -11,6 +11,8 @@ internal static class Linux
     private const int SetChildSubreaper = 36;
     private const int SetDescriptorFlags = 2;
     private const int CloseOnExec = 1;
+    private const int StandardInput = 0;
+    private const int MaxTerminalSettingsBytes = 256;
 
     /// <summary>Makes this process the leader of a new session and process group, and the parent of its orphaned descendants.</summary>
     public static void BecomeSubreaper()
@@ -29,6 +31,13 @@ internal static class Linux
 
     /// <summary>Removes a child from the process table, if it has exited.</summary>
     public static void Reap(int child) => _ = waitpid(child, 0, NoHang);
+
+    /// <summary>Returns what restores the terminal's present settings; null if the standard input is no terminal.</summary>
+    public static Action? SaveTerminal()
+    {
+        var settings = new byte[MaxTerminalSettingsBytes];
+        return tcgetattr(StandardInput, settings) == 0 ? () => _ = tcsetattr(StandardInput, 0, settings) : null;
+    }
 
     /// <summary>Lists the children of this process, including those that have exited and are not reaped.</summary>
     public static List<int> Children() =>
@@ -57,6 +66,12 @@ internal static class Linux
 
     [DllImport("libc")]
     private static extern int setsid();
+
+    [DllImport("libc")]
+    private static extern int tcgetattr(int descriptor, [Out] byte[] settings);
+
+    [DllImport("libc")]
+    private static extern int tcsetattr(int descriptor, int when, byte[] settings);
 
     [DllImport("libc")]
     private static extern int prctl(int option, nuint second, nuint third, nuint fourth, nuint fifth);

@@ -28,6 +28,7 @@ internal static class ProcessGuard
     public static async Task<int> RunAsync(string lifelineHandle, string reportsHandle, string[] command)
     {
         Linux.BecomeSubreaper();
+        var restoreTerminal = Linux.SaveTerminal();
         Linux.HideFromChildren(lifelineHandle);
         Linux.HideFromChildren(reportsHandle);
         await using var lifeline = new AnonymousPipeClientStream(PipeDirection.In, lifelineHandle);
@@ -50,6 +51,8 @@ internal static class ProcessGuard
         await Task.WhenAny(lifeline.CopyToAsync(Stream.Null), WatchAsync(program, reports));
         while (Linux.Children().FindAll(Linux.Kill).Count > 0)
         {
+            // A debugger that is killed at its prompt leaves the echo off.
+            restoreTerminal?.Invoke();
             await Task.Delay(KillInterval);
             ReapOrphans();
         }

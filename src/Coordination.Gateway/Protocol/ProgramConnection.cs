@@ -11,8 +11,10 @@ namespace Coordination.Gateway;
 internal sealed class ProgramConnection : IAsyncDisposable
 {
     private const int InterruptedCode = 130;
+    private const int KilledCode = 137;
     private const int TerminatedCode = 143;
     private static readonly TimeSpan ExitTime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ReportTime = TimeSpan.FromMilliseconds(200);
 
     private readonly JsonLines lines;
     private readonly Action? lost;
@@ -190,6 +192,17 @@ internal sealed class ProgramConnection : IAsyncDisposable
             Send(new JsonObject { ["type"] = "bye" });
         }
 
+        // A dying program's socket closes just before its exit is reported.
+        if (
+            Loss is not null
+            && process is not null
+            && await Task.WhenAny(process.Exited, Task.Delay(ReportTime, Ended)) is Task<int> exited
+        )
+        {
+            var code = await exited;
+            Loss += $" Its exit code was {code}.";
+        }
+
         var ending = process is null ? Task.CompletedTask : ProgramProcess.EndAsync(process, Loss is null ? ExitTime : TimeSpan.Zero);
         await lines.DisposeAsync();
         await ending;
@@ -238,7 +251,7 @@ internal sealed class ProgramConnection : IAsyncDisposable
 
     /// <summary>
     /// The process that exits may be a launcher, whose program must drain. It may also be the program, whose fork keeps the socket open. An SDK handles
-    /// SIGINT and SIGTERM, so only a launcher dies of them. After any other exit, the program must show that it lives.
+    /// SIGINT and SIGTERM, so only a launcher dies of them. A kill is a crash. After any other exit, the program must show that it lives.
     /// </summary>
     private async Task WatchProcessAsync()
     {
@@ -253,13 +266,13 @@ internal sealed class ProgramConnection : IAsyncDisposable
         }
 
         var code = await process.Exited;
-        if (code is InterruptedCode or TerminatedCode || (HasHeartbeat && await AnswersAsync()))
+        if (code is InterruptedCode or TerminatedCode || (code != KilledCode && HasHeartbeat && await AnswersAsync()))
         {
             draining.TrySetResult();
         }
         else
         {
-            Lose($"The program has exited with code {code}.");
+            Lose("The program has exited.");
         }
     }
 

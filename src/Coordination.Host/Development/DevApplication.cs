@@ -23,9 +23,22 @@ internal sealed class DevApplication(Service service, string? callerRole) : IPro
 
     /// <summary>The address of the first application, which the later ones keep.</summary>
     private string? address;
+    private DateTime? loadedToolsFile;
+
+    public bool IsOutdated => loadedToolsFile != ToolsFileTime;
+
+    private DateTime? ToolsFileTime => settings.Api!.ToolsFile is { Length: > 0 } file ? File.GetLastWriteTimeUtc(file) : null;
+
+    public void Check(ProgramConnection program)
+    {
+        new ServiceCollection().UseDefaultsOf(program, settings.Defaults).AddRemoteAgents(program);
+        if (DevSettings.FaultsOf(settings.Api!).ToList() is [_, ..] faults)
+            throw new GatewayException(string.Join(' ', faults));
+    }
 
     public IHost Build(ProgramConnection program)
     {
+        loadedToolsFile = ToolsFileTime;
         var builder = service.CreateWebBuilder(Environments.Development);
         builder.WebHost.UseUrls(address ?? settings.Urls);
         var services = builder.Services;

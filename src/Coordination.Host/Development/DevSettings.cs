@@ -22,9 +22,7 @@ internal static class DevSettings
             );
         }
         SettingSection.Bind(settings.Configuration.GetSection(SettingNames.Api), api, problems);
-        var local = new Api.CoordinationApiOptions { IsLocal = true };
-        api.ApplyTo(local);
-        problems.AddRange(local.Read().Faults.Select(fault => $"{SettingNames.Api}:{fault}"));
+        problems.AddRange(FaultsOf(api));
         if (problems.Count > 0)
             throw new CommandFailure(ExitCode.Usage, string.Join('\n', problems), [.. problems]);
         return settings with
@@ -35,5 +33,13 @@ internal static class DevSettings
             Monitor = new MonitorSettings { TraceUrl = settings.Monitor.TraceUrl },
             Api = api,
         };
+    }
+
+    /// <summary>Reads the tools file, and ignores the settings for authentication.</summary>
+    public static IEnumerable<string> FaultsOf(ApiSettings api)
+    {
+        var local = new Api.CoordinationApiOptions { IsLocal = true };
+        api.ApplyTo(local);
+        return local.Read().Faults.Select(fault => $"{SettingNames.Api}:{fault}");
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Coordination.Gateway;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Development;
@@ -65,8 +66,14 @@ internal static class DevCommand
                 var options = program.Read(invocation);
                 if (arguments.GetValue(port) is < 0 or > IPEndPoint.MaxPort)
                     throw new CommandFailure(ExitCode.Usage, $"--port must be from 0 to {IPEndPoint.MaxPort}.");
-                using var watcher = WatcherOf(terminal, arguments.GetValue(watch), arguments.GetValue(watchAlso) ?? []);
                 var settings = DevSettings.Read(invocation, arguments.GetValue(tools), arguments.GetValue(port));
+                using var watcher = WatcherOf(
+                    terminal,
+                    arguments.GetValue(watch),
+                    arguments.GetValue(watchAlso) ?? [],
+                    settings.Api!.ToolsFile
+                );
+                using var interrupts = terminal.IsInteractive ? ExitAtSecondInterrupt(invocation.Output) : null;
                 await using var fileLock = FileLock.Take(settings.DatabaseFile!);
                 ThrowIfTaken(arguments.GetValue(port));
                 await using var service = new Service(invocation, settings, "Coordination.Gateway", settings.Urls);
@@ -87,11 +94,29 @@ internal static class DevCommand
         return command;
     }
 
-    private static SourceWatcher? WatcherOf(Terminal terminal, bool watches, string[] patterns)
+    private static SourceWatcher? WatcherOf(Terminal terminal, bool watches, string[] patterns, string? toolsFile)
     {
         if (patterns.Any(pattern => pattern != Path.GetFileName(pattern)))
             throw new CommandFailure(ExitCode.Usage, "--watch-also takes a file's name without its folder, such as '*.md'.");
-        return watches || patterns.Length > 0 ? new SourceWatcher(terminal.Folder ?? ".", patterns) : null;
+        return watches || patterns.Length > 0
+            ? new SourceWatcher(terminal.Folder ?? ".", [.. patterns, Path.GetFileName(toolsFile ?? "")])
+            : null;
+    }
+
+    /// <summary>A launcher such as npm repeats a terminal's signal at once, so only a later one is a second Ctrl+C.</summary>
+    private static PosixSignalRegistration ExitAtSecondInterrupt(Output output)
+    {
+        long? first = null;
+        return PosixSignalRegistration.Create(
+            PosixSignal.SIGINT,
+            _ =>
+            {
+                first ??= TimeProvider.System.GetTimestamp();
+                if (TimeProvider.System.GetElapsedTime(first.Value) > TimeSpan.FromSeconds(0.5))
+                    Environment.Exit(ExitCode.Interrupted);
+                output.Note("Press Ctrl+C again to exit without waiting for running steps.");
+            }
+        );
     }
 
     /// <summary>The web server starts last, when steps are already running.</summary>

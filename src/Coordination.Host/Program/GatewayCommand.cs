@@ -58,8 +58,6 @@ internal static class GatewayCommand
     private static GatewayOptions OptionsOf(Invocation invocation, ProgramArgument argument, string? listen)
     {
         var program = invocation.Arguments.GetValue(argument) ?? [];
-        if (program is [['-', ..] unknown, ..])
-            throw new CommandFailure(ExitCode.Usage, $"Unrecognized option '{unknown}'. Name the program after --.");
         if (program.Length == 0 && listen is null)
             throw new CommandFailure(ExitCode.Usage, "Name a program, as in `coordination gateway -- python agent.py`, or give --listen.");
         if (!IPEndPoint.TryParse(listen ?? "127.0.0.1:0", out var address) || !address.Address.Equals(IPAddress.Loopback))

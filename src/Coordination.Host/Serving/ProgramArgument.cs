@@ -11,11 +11,19 @@ internal sealed class ProgramArgument : Argument<string[]>
         : base("program") => (Description, Arity) = ("The program to start and its arguments, after --.", ArgumentArity.ZeroOrMore);
 
     /// <exception cref="CommandFailure">The command line names no program.</exception>
-    public GatewayOptions Read(Invocation invocation) =>
-        invocation.Arguments.GetValue(this) is [not ['-', ..], ..] command
-            ? new GatewayOptions { Command = command, Guard = OperatingSystem.IsLinux() ? invocation.Terminal.OwnCommand : null }
-            : throw new CommandFailure(
-                ExitCode.Usage,
-                $"Name a program after the options, as in `coordination {invocation.Arguments.CommandResult.Command.Name} -- python agent.py`."
-            );
+    public GatewayOptions Read(Invocation invocation)
+    {
+        var advice =
+            $"Name a program after the options, as in `coordination {invocation.Arguments.CommandResult.Command.Name} -- python agent.py`.";
+        return invocation.Arguments.GetValue(this) switch
+        {
+            null or [] => throw new CommandFailure(ExitCode.Usage, advice),
+            [['-', ..] unknown, ..] => throw new CommandFailure(ExitCode.Usage, $"Unrecognized option '{unknown}'. {advice}"),
+            var command => new GatewayOptions
+            {
+                Command = command,
+                Guard = OperatingSystem.IsLinux() ? invocation.Terminal.OwnCommand : null,
+            },
+        };
+    }
 }

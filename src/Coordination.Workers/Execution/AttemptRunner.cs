@@ -85,7 +85,7 @@ internal sealed partial class AttemptRunner(
         slots.Ahead.Leave();
         if (hasSlot)
         {
-            if (stop.PauseReason is not null)
+            if (stop.IsPaused)
             {
                 attempt.Stop(StopCause.Shutdown);
             }
@@ -114,6 +114,11 @@ internal sealed partial class AttemptRunner(
         metrics.Started(agent.Type);
         try
         {
+            if (attempt.Claim.Alone && suspects.Isolate is { } isolate)
+            {
+                await isolate(attempt);
+            }
+
             logger.AttemptStarted(agent.Type, command.StepId, command.RunId, command.Attempt, attempt.Claim.Epoch);
             Failpoint.Hit(Failpoints.IntentCommitted);
             var progress = new ProgressReports(attempt.Claim.Epoch, (report, token) => ReportAsync(attempt, report, token), time);

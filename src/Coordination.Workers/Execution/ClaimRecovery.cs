@@ -56,7 +56,7 @@ internal sealed class ClaimRecovery(
             {
                 await held.ReleaseAsync(cancellationToken);
                 await budgets.PollAsync(cancellationToken);
-                var available = free.Count == 0 || stop.PauseReason is not null ? [] : await claims.AvailableAsync(free, cancellationToken);
+                var available = free.Count == 0 || stop.IsPaused ? [] : await claims.AvailableAsync(free, cancellationToken);
                 if (wasUnavailable)
                 {
                     // Other workers lost the database too and are reconnecting. Let them renew or release their claims, so that these do not count as crashes.
@@ -156,7 +156,7 @@ internal sealed class ClaimRecovery(
         }
 
         await agent.Slots.WaitAsync(cancellationToken);
-        if (stop.PauseReason is not null)
+        if (stop.IsPaused)
         {
             agent.Slots.Release();
             return false;

@@ -8,6 +8,9 @@ internal sealed class Suspects
 {
     private int busy;
 
+    /// <summary>Runs before each suspect, and may delay it until the process has no other work. Only a gateway sets it.</summary>
+    public Func<Attempt, Task>? Isolate { get; set; }
+
     /// <summary>Returns false if this process is already executing a suspect.</summary>
     public bool TryEnter() => Interlocked.CompareExchange(ref busy, 1, 0) == 0;
 

@@ -5,6 +5,7 @@ internal sealed class WorkerStop : IDisposable
 {
     private readonly CancellationTokenSource source = new();
     private string? pauseReason;
+    private int reservations;
 
     public WorkerStop() => Token = source.Token;
 
@@ -18,7 +19,14 @@ internal sealed class WorkerStop : IDisposable
         set => Interlocked.Exchange(ref pauseReason, value);
     }
 
-    public bool AcceptsWork => PauseReason is null && !Token.IsCancellationRequested;
+    public bool IsPaused => PauseReason is not null || Volatile.Read(ref reservations) > 0;
+
+    public bool AcceptsWork => !IsPaused && !Token.IsCancellationRequested;
+
+    /// <summary>Pauses the intake of a healthy worker for an attempt that must run alone.</summary>
+    public void Reserve() => Interlocked.Increment(ref reservations);
+
+    public void EndReservation() => Interlocked.Decrement(ref reservations);
 
     public void Begin() => source.Cancel();
 

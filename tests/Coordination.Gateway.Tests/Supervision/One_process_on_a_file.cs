@@ -48,13 +48,15 @@ public sealed class One_process_on_a_file : IDisposable
     }
 
     [Fact]
-    public async Task Lets_a_developer_call_as_an_end_user()
+    public async Task Lets_a_developer_call_as_an_end_user_of_an_edited_tools_file()
     {
+        workspace.Write("tools.json", """{ "tools": [{ "name": "errand", "description": "Asks.", "agentType": "errand" }] }""");
+        var dev = await workspace.DevAsync(Python, "--watch", "--tools", "tools.json", "--caller-role", "authenticated");
         workspace.Write(
             "tools.json",
             """{ "tools": [{ "name": "errand", "description": "Asks.", "agentType": "errand", "role": "authenticated", "callerAnswers": ["confirm"] }] }"""
         );
-        var dev = await workspace.DevAsync(Python, "--tools", "tools.json", "--caller-role", "authenticated");
+        await dev.LineAsync("Start a run:", nth: 2);
         var run = await workspace.ErrandAsync("ask");
 
         (await AnswerAsync("confirm")).IsSuccessStatusCode.ShouldBeTrue();
@@ -88,6 +90,8 @@ public sealed class One_process_on_a_file : IDisposable
         await dev.LineAsync("Waiting for a file to change");
         (await workspace.SettledAsync(payment)).Status.ShouldBe("completed");
 
+        workspace.Write("agent.py", source.Replace("errand.v1", "Bad Name"));
+        await dev.LineAsync("Waiting for a file to change", nth: 2);
         var waiting = await workspace.SubmitAsync("nothing");
         workspace.Write("agent.py", source.Replace("return os.getpid()", "return 42"));
         (await workspace.SettledAsync(waiting)).Output.GetInt32().ShouldBe(42);

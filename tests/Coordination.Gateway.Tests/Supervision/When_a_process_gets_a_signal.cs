@@ -34,7 +34,7 @@ public sealed class When_a_process_gets_a_signal : IDisposable
 
         await Eventually.Until(() => workspace.Processes is [], TimeSpan.FromSeconds(30), "all processes to end");
 
-        (await gateway.ExitCodeAsync()).ShouldBe(target == "program" ? 1 : 128 + 9);
+        (await gateway.ExitCodeAsync()).ShouldBe(target is "program" or "launcher" ? 1 : 128 + 9);
     }
 
     [Fact, Trait("long", "sdks")]
@@ -61,16 +61,16 @@ public sealed class When_a_process_gets_a_signal : IDisposable
         await (await workspace.DevAsync(Launch("direct"))).LineAsync($"effects resolve {run}");
     }
 
-    /// <summary>A launcher handles only SIGTERM predictably. The ordinary run has every fourth case, and the suite <c>sdks</c> has all.</summary>
+    /// <summary>A waiting shell ignores SIGINT. The ordinary run has every fourth case, and the suite <c>sdks</c> has all.</summary>
     private static TheoryData<string, string, string> Cross(params string[] signals)
     {
         var cases =
             from signal in signals
             from target in Targets
             from launcher in Launchers
-            where target != "launcher" || (launcher != "direct" && signal == "TERM")
+            where target != "launcher" || (launcher != "direct" && signal != "INT")
             select (launcher, signal, target);
-        return [.. cases.Where((one, index) => index % TestSize.Of(4, 1) == 0 || one == ("script", "TERM", "launcher"))];
+        return [.. cases.Where((one, index) => index % TestSize.Of(4, 1) == 0 || one is ("script", _, "launcher"))];
     }
 
     private static int ParentOf(int process) => int.Parse(File.ReadAllText($"/proc/{process}/stat").Split(") ")[^1].Split(' ')[1]);

@@ -55,6 +55,25 @@ public sealed class When_a_step_misbehaves : IDisposable
     }
 
     [Fact]
+    public async Task One_that_keeps_killing_its_process_waits_for_the_payment_of_another_run()
+    {
+        workspace.Variables["Coordination__Gateway__Restart"] = "true";
+        workspace.Variables["Coordination__Worker__MaxCrashes"] = "3";
+        workspace.Variables["Coordination__Worker__LeaseTtl"] = "00:00:15";
+        var dev = await workspace.DevAsync(Python);
+        var poison = await workspace.SubmitAsync("crash");
+        await dev.LineAsync("The gateway starts it again", nth: 3);
+        var payment = await workspace.SubmitAsync("pay");
+
+        (await dev.LineAsync("runs alone")).ShouldContain(poison);
+        workspace.Write("go");
+
+        (await workspace.SettledAsync(payment)).Status.ShouldBe("completed");
+        await dev.LineAsync("Doing crash", nth: 4);
+        dev.Output.ShouldContain("exit code was 137");
+    }
+
+    [Fact]
     public async Task One_that_blocks_beyond_DeadAfter_is_a_crash_whose_subprocesses_are_gone_before_the_restart()
     {
         workspace.Variables["Coordination__Gateway__Restart"] = "true";

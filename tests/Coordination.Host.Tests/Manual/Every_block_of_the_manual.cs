@@ -74,7 +74,8 @@ public sealed partial class Every_block_of_the_manual
     public void For_an_SDK_is_typed_by_a_test_of_its_guide()
     {
         var folder = Path.Combine(ManualBlock.Root, "tests/Coordination.Host.Tests/Manual");
-        var tests = string.Concat(Directory.EnumerateFiles(folder, "The_guide_to_*.cs").Select(File.ReadAllText));
+        var ofServe = Path.Combine(ManualBlock.Root, "tests/Coordination.Gateway.Tests/Supervision/One_process_on_a_file.cs");
+        var tests = string.Concat(Directory.EnumerateFiles(folder, "The_guide_to_*.cs").Append(ofServe).Select(File.ReadAllText));
 
         ManualBlock
             .All.Where(block => block.Mark == ManualBlock.SdkCommands && !tests.Contains($"\"{block.Page}\"", StringComparison.Ordinal))
