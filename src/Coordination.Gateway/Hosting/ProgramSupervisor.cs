@@ -56,9 +56,9 @@ internal sealed class ProgramSupervisor(GatewayOptions options, GatewaySettings 
             .AddSingleton<SuspectIsolation>()
             .ConfigureWorkers(worker => worker.DrainsBeforeShutdown = true);
 
-    /// <summary>Returns whether the program has stopped gracefully, and false after a crash.</summary>
+    /// <summary>Returns after a graceful stop. A crash that no restart follows ends this process with code 1.</summary>
     /// <exception cref="GatewayException">The program does not start, or is refused.</exception>
-    public async Task<bool> RunAsync(CancellationToken cancellationToken)
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -67,12 +67,10 @@ internal sealed class ProgramSupervisor(GatewayOptions options, GatewaySettings 
             {
                 logger.LogInformation("The agents or their settings have changed, so the worker starts again");
             }
-
-            return program!.Loss is null;
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested || program is { Draining.IsCompleted: true })
         {
-            return true;
+            // The stop has come while no step was running.
         }
         finally
         {
@@ -156,7 +154,8 @@ internal sealed class ProgramSupervisor(GatewayOptions options, GatewaySettings 
         if (isStopping || !restarts)
         {
             logger.LogCritical("{Loss} The gateway exits. Its steps resume in another worker, or after its next start", program.Loss);
-            return false;
+            // A graceful shutdown would end the API's streams in order, and a chat page resumes only a stream that breaks.
+            Environment.Exit(1);
         }
 
         logger.LogError("{Loss} The gateway starts it again", program.Loss);

@@ -82,8 +82,7 @@ internal static class DevCommand
                 {
                     NextEdit = watcher is null ? null : watcher.NextEdit,
                 };
-                if (!await supervisor.RunAsync(cancellationToken))
-                    return ExitCode.Failed;
+                await supervisor.RunAsync(cancellationToken);
                 if (!cancellationToken.IsCancellationRequested)
                     invocation.Output.Note(
                         "A signal to the program has ended `dev`. If a file watcher sent it, use `dev --watch` instead."

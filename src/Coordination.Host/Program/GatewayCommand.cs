@@ -85,6 +85,7 @@ internal static class GatewayCommand
             await application.AwaitServersAsync(cancellationToken);
         await service.Probes.ReportAsync("the program");
         var supervisor = new ProgramSupervisor(options, service.Settings.Gateway, application, service.Log);
-        return await supervisor.RunAsync(cancellationToken) ? ExitCode.Ok : ExitCode.Failed;
+        await supervisor.RunAsync(cancellationToken);
+        return ExitCode.Ok;
     }
 }

@@ -61,6 +61,7 @@ internal static class ServeCommand
     {
         await service.Probes.ReportAsync("the program");
         var supervisor = new ProgramSupervisor(options, service.Settings.Gateway, new ServedApplication(service), service.Log);
-        return await supervisor.RunAsync(cancellationToken) ? ExitCode.Ok : ExitCode.Failed;
+        await supervisor.RunAsync(cancellationToken);
+        return ExitCode.Ok;
     }
 }
