@@ -1,6 +1,7 @@
 """The function of an effect, a read or a tool runs as if the agent had called it in place."""
 
 import asyncio
+import contextlib
 import functools
 import inspect
 import sys
@@ -119,6 +120,29 @@ def test_its_exit_fails_only_the_call() -> None:
     error = outcome_of(lambda ctx: ctx.read("parse", None, parse))["error"]
 
     assert (error["kind"], error["message"]) == ("unknown", "The code has called sys.exit(2).")
+
+
+async def survive_exit() -> str:
+    asyncio.get_running_loop().call_soon(sys.exit, 2)
+    with contextlib.suppress(BaseException):
+        await asyncio.Event().wait()
+    return "paid"
+
+
+def test_its_result_counts_if_it_returns_after_one_of_its_callbacks_has_exited() -> None:
+    assert outcome_of(lambda ctx: ctx.effect("pay", "keyed", None, lambda key: survive_exit()))["value"] == "paid"
+
+
+def test_an_exit_ends_the_step_before_its_effect_although_the_agent_catches_everything() -> None:
+    @agent("a.v1")
+    async def paying(_: None, ctx: Context) -> None:
+        await survive_exit()
+        await ctx.effect("pay", "irreversible", None, tenant)
+
+    async def script(gateway: ScriptedGateway) -> None:
+        assert "sys.exit(2)" in (await gateway.start())[0]["error"]["message"]
+
+    play(paying, script)
 
 
 def test_one_that_blocks_the_event_loop_is_named_in_the_log(

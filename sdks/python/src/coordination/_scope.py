@@ -223,6 +223,9 @@ class Scope:
             self._exit = RuntimeError(f"The code has {cause}.")
             # Only the place counts. The exit's own causes say nothing about what a function has done.
             self._exit.__traceback__ = error.__traceback__
+            # An agent may catch its cancellation and go on. A function may be acting, so only its return ends it.
+            if self.is_step:
+                self.fail(self._exit)
             self.abort()
 
     def abort(self) -> None:
@@ -260,8 +263,6 @@ class Scope:
     def _return(self, main: asyncio.Task[Json]) -> None:
         try:
             value = main.result()
-            if self._exit:
-                raise self._exit
             # A call's function may have acted, so it must not report a certain failure.
             if self.unawaited and self.is_step:
                 raise PermanentFailure(next(iter(self.unawaited.values())))
