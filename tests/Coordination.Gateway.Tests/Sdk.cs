@@ -30,6 +30,10 @@ internal sealed record Sdk(string Name, string[] Interpreter, string[] Agents, s
     /// <summary>The command that serves <c>errand.v1</c>, which freezes, crashes or starts subprocesses.</summary>
     public string[] Errands => Name == "python" ? Python("errands.py") : TypeScript("errands.ts");
 
+    /// <summary>The command that serves <c>call.v1</c>, which calls a model with or without the gateway.</summary>
+    public string[] ModelCalls(string defaults) =>
+        [.. Name == "python" ? Python("model_calls.py") : TypeScript("model-calls.ts"), defaults];
+
     public static TheoryData<string> Names => [.. All.Select(sdk => sdk.Name)];
 
     public static Sdk Named(string name) => All.Single(sdk => sdk.Name == name);
@@ -42,7 +46,7 @@ internal sealed record Sdk(string Name, string[] Interpreter, string[] Agents, s
             Path.Combine(ManualBlock.Root, "tests/Coordination.Gateway.Tests/programs/typescript", program),
         ];
 
-    private static string[] Python(string program, string variable = "COORDINATION_PYTHON", string environment = "python") =>
+    public static string[] Python(string program, string variable = "COORDINATION_PYTHON", string environment = "python") =>
         [
             "env",
             $"PYTHONPATH={Path.Combine(ManualBlock.Root, "sdks/python/src")}",

@@ -21,6 +21,9 @@ public sealed record ModelRequest(WireFormat Format, string Body, IReadOnlyDicti
     /// <summary>Why the provider refused the request. A script sees only accepted requests.</summary>
     public Refusal? Refusal { get; init; }
 
+    /// <summary>The path and the query.</summary>
+    public string Target { get; init; } = "";
+
     public bool IsStreamed { get; init; }
 
     public string Model { get; init; } = "";

@@ -41,6 +41,17 @@ public sealed record Reply
     /// <summary>In a stream, how it fails, and after how many words of text. With fewer words, it fails in place of its finish reason.</summary>
     public (StreamFault How, int AfterWords)? Breaks { get; init; }
 
+    /// <summary>What happens to a stream after its finish reason.</summary>
+    public StreamEnding Ending { get; init; }
+
+    /// <summary>Replaces the status of <see cref="Failure"/>.</summary>
+    public int? Status { get; init; }
+
+    public IReadOnlyList<(string Name, string Value)> Headers { get; init; } = [];
+
+    /// <summary>Whether the provider sends nothing until the client disconnects.</summary>
+    public bool Hangs { get; init; }
+
     public static Reply Of(params IEnumerable<ReplyItem> items) => new() { Items = [.. items] };
 
     public static Reply Text(string text) => Of(new TextItem(text));
@@ -82,6 +93,21 @@ public enum StreamFault
 
     /// <summary>The provider sends an error event.</summary>
     ErrorEvent,
+}
+
+/// <summary>How a stream ends after a complete answer.</summary>
+public enum StreamEnding
+{
+    Closed,
+
+    /// <summary>The connection stays open after the last event.</summary>
+    KeptOpen,
+
+    /// <summary>The connection closes after the last event, but before the end of the HTTP body.</summary>
+    Cut,
+
+    /// <summary>The response ends without <c>[DONE]</c> or <c>message_stop</c>.</summary>
+    WithoutTerminator,
 }
 
 /// <summary>Why the model stopped.</summary>

@@ -23,6 +23,8 @@ public sealed class ScriptedProvider : IAsyncDisposable
         new EmbeddingsWire(WireFormat.OpenAIChat, "/embeddings"),
         new EmbeddingsWire(WireFormat.Gemini, ":batchEmbedContents"),
         new EmbeddingsWire(WireFormat.Ollama, "/api/embed"),
+        new TokenCountWire(WireFormat.Anthropic, "/messages/count_tokens"),
+        new TokenCountWire(WireFormat.OpenAIResponses, "/responses/input_tokens"),
     ];
     private readonly ConcurrentQueue<decimal> charges = new();
     private readonly ConcurrentQueue<ModelRequest> requests = new();
@@ -115,7 +117,7 @@ public sealed class ScriptedProvider : IAsyncDisposable
         using var reader = new StreamReader(context.Request.Body);
         var headers = context.Request.Headers.ToDictionary(h => h.Key, h => h.Value.ToString(), StringComparer.OrdinalIgnoreCase);
         var request = Read(wire, new ModelRequest(wire.Format, await reader.ReadToEndAsync(context.RequestAborted), headers), path);
-        requests.Enqueue(request);
+        requests.Enqueue(request = request with { Target = path + context.Request.QueryString });
 
         var (status, body, reply) = request.Refusal is { } refusal ? Error(wire, refusal) : await AnswerAsync(wire, request, context);
         if (reply is not null && request.IsStreamed)
@@ -134,12 +136,20 @@ public sealed class ScriptedProvider : IAsyncDisposable
         try
         {
             var reply = await script(request, context.RequestAborted);
+            if (reply.Hangs)
+                await Task.Delay(Timeout.Infinite, context.RequestAborted);
+            foreach (var (name, value) in reply.Headers)
+                context.Response.Headers[name] = value;
             if (reply.RetryAfter is { } wait && wire.Format != WireFormat.Gemini)
                 context.Response.Headers.RetryAfter = $"{Math.Ceiling(wait.TotalSeconds)}";
             if (reply.Failure is { } failure && Errors.Of(failure, request) is var error)
                 return reply.FailsInsideSuccess
                     ? (200, Errors.InsideSuccess(request, error), reply)
-                    : (error.Status, Errors.Body(wire.Format, error, reply.RetryAfter), null);
+                    : (
+                        reply.Status ?? error.Status,
+                        JsonNode.Parse(reply.Rewrite(Errors.Body(wire.Format, error, reply.RetryAfter).ToJsonString()))!,
+                        null
+                    );
             charges.Enqueue(Tariff.Of(reply));
             var answer = wire.Write(request, reply);
             reply.Edit?.Invoke(answer);

@@ -88,7 +88,12 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
         new(
             "models",
             "a real llama.cpp server with a random-weight model: costs, a full context, killed servers and workers",
-            [Marked("Models", "needs=model-server"), Marked("TicketTriage", "needs=model-server"), Marked("Host", "needs=model-server")]
+            [
+                Marked("Models", "needs=model-server"),
+                Marked("TicketTriage", "needs=model-server"),
+                Marked("Host", "needs=model-server"),
+                Marked("Gateway", "needs=model-server"),
+            ]
         ),
         new(
             "sdks",
@@ -98,6 +103,7 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
                         "Gateway",
                         "Any_program_in_an_SDK",
                         "Any_ordinary_code",
+                        "Any_model_call",
                         "When_a_process_fails_around_a_call",
                         "When_a_process_gets_a_signal",
                         "What_the_gateway_costs"

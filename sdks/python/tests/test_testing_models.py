@@ -5,11 +5,11 @@ import json
 
 import pytest
 from anthropic import AsyncAnthropic
-from openai import AsyncOpenAI
+from openai import AsyncOpenAI, BadRequestError
 from pydantic import BaseModel
 
 from coordination import Context, agent
-from coordination.testing import Reply, RunFailed, TestHost, ToolCall
+from coordination.testing import Embeddings, ProviderError, Reply, RunFailed, TestHost, TokenCount, ToolCall
 
 pytestmark = pytest.mark.usefixtures("tool")
 
@@ -77,3 +77,19 @@ def test_the_turns_of_a_key_are_one_conversation() -> None:
     with TestHost([teller]) as host:
         turns = [host.turn(teller, key, Call(format="", stream=False)) for key in ["a", "a", "b"]]
         assert [host.run_to_end(turn) for turn in turns] == [1, 2, 1]
+
+
+def test_a_script_has_embeddings_counts_and_errors() -> None:
+    @agent("searcher.v1")
+    async def searcher(_: dict[str, str], ctx: Context) -> str:
+        client = AsyncOpenAI(**ctx.model("main"))
+        vectors = await client.embeddings.create(model="m", input="a")
+        count = await client.responses.input_tokens.count(model="m", input="a")
+        try:
+            return (await client.responses.create(model="m", input="a")).output_text
+        except BadRequestError as error:
+            return f"{vectors.data[0].embedding} {count.input_tokens} {error.code}"
+
+    replies: list[Reply] = [Embeddings([[0.5, 2]]), TokenCount(12), ProviderError(503), ProviderError(400, "too_long")]
+    with TestHost([searcher], defaults="0.6", models={"main": replies}) as host:
+        assert host.run_to_end(host.submit(searcher, {})) == "[0.5, 2.0] 12 too_long"

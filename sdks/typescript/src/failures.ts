@@ -3,6 +3,7 @@
 import { inspect } from 'node:util'
 import { ChildRunFailure, EffectFailure, Failure, InvalidRequest, PermanentFailure, Suspended, TransientFailure } from './errors.ts'
 import { JsonError, type JsonObject } from './json.ts'
+import { providerRecords, type ProviderRecord } from './model-errors.ts'
 import type { DeliveredError } from './protocol.ts'
 import { SchemaError } from './schema.ts'
 import { describe, impersonate, numberOf, type Thrown } from './thrown.ts'
@@ -44,7 +45,8 @@ export function fromWire(wire: DeliveredError): Error {
   const options = Object.fromEntries(Object.entries(wire).filter(([, value]) => value !== null))
   const failure = new (FAILURES[wire.kind] ?? Failure)(wire.message ?? '', options)
   failure.ref = wire.ref ?? undefined
-  if (wire.thrown) impersonate(failure, wire.thrown as Thrown)
+  if (isObject(wire.thrown) && wire.thrown.provider) providerRecords.set(failure, wire.thrown as unknown as ProviderRecord)
+  else if (wire.thrown) impersonate(failure, wire.thrown as Thrown)
   return failure
 }
 
@@ -52,7 +54,7 @@ export function fromWire(wire: DeliveredError): Error {
 export function callFacts(error: unknown, kind: unknown, sent: string[], recordsErrors: boolean): JsonObject {
   // A request that has found no connection is not listed. Without any request, the client is one that the SDK cannot see.
   const others = kind === 'connect' ? sent : kind === 'status' && sent.length > 0 ? sent.slice(0, -1) : undefined
-  const isOwn = isObject(error) && !(error instanceof Failure && numberOf(error))
+  const isOwn = isObject(error) && (!(error instanceof Failure && numberOf(error)) || providerRecords.has(error))
   return { otherRequests: others && [...new Set(others)], thrown: recordsErrors && isOwn ? describe(error) : undefined }
 }
 

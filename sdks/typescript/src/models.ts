@@ -3,8 +3,9 @@
 import { AsyncResource } from 'node:async_hooks'
 import { InvalidRequest } from './errors.ts'
 import type { JsonObject } from './json.ts'
+import { idHeaders, responseFor } from './model-errors.ts'
 import type { StartMessage } from './protocol.ts'
-import { currentScope, type Pending, type Scope } from './scope.ts'
+import { activeScope, currentScope, type Pending, type Scope } from './scope.ts'
 import { wrappedTools } from './tools.ts'
 
 /** The options of `new OpenAI`, `new Anthropic`, and the AI SDK's `createOpenAI` and `createAnthropic`. */
@@ -21,8 +22,12 @@ const FORMATS: Record<string, string> = {
   '/responses': 'responses',
   '/messages': 'messages',
   '/v1/messages': 'messages',
+  '/embeddings': 'embeddings',
+  '/responses/input_tokens': 'responsesTokens',
+  '/v1/messages/count_tokens': 'messagesTokens',
 }
-const HEADERS = ['anthropic-beta', 'anthropic-version', 'openai-beta']
+/** Azure's client begins each path with it. */
+const DEPLOYMENT = /^\/deployments\/([^/]+)/
 
 /** The clients cannot turn their timer off, and Node.js has no longer one. */
 const NEVER_MS = 2 ** 31 - 1
@@ -43,53 +48,49 @@ export function modelOptions(start: StartMessage | undefined, backend: string): 
         return await ((JSON.parse(request.body) as JsonObject).stream ? call.streamed() : call.whole())
       } catch (error) {
         if (init.signal?.aborted) throw error
-        return failed(error)
+        return responseFor(error, new Headers(init.headers), activeScope()?.signal)
       }
     },
   }
 }
 
+/** Reports the whole request. The gateway decides which options may reach the provider. */
 function requestOf(input: string | URL | Request, { method = 'GET', body, headers }: RequestInit) {
-  const path = new URL(input instanceof Request ? input.url : input).pathname
-  const format = FORMATS[path]
+  const { host, pathname, search } = new URL(input instanceof Request ? input.url : input)
+  const format = FORMATS[pathname.replace(DEPLOYMENT, '')]
   if (format === undefined || method.toUpperCase() !== 'POST' || typeof body !== 'string') {
-    throw new InvalidRequest(
-      `The gateway does not serve ${method} ${path}. Make that call in ctx.read, with a client and a key of your own.`,
-    )
+    const advice = /^\/models\/.+:/.test(pathname)
+      ? "Reach Gemini with OpenAI's client, at its compatible address."
+      : 'Keep the baseURL of ctx.model, or make that call in ctx.read, with a client and a key of your own.'
+    throw new InvalidRequest(`The gateway does not serve ${method} ${pathname}. ${advice}`)
   }
-  const forwarded = [...new Headers(headers)].filter(([name]) => HEADERS.includes(name))
-  return { format, body, headers: Object.fromEntries(forwarded) }
-}
-
-/** Throws the error when the client checks the status. It would report a rejected `fetch` as a broken connection. */
-function failed(error: unknown): Response {
-  return Object.defineProperty(new Response(null, { status: 400 }), 'ok', {
-    get() {
-      throw error
-    },
-  })
+  const options = { headers: { host, ...Object.fromEntries(new Headers(headers)) }, query: search || undefined }
+  return { format, body, ...options, deployment: DEPLOYMENT.exec(pathname)?.[1] }
 }
 
 /** One request to the gateway, with the parts of its answer that the client has not read. */
 class Call {
   readonly #parts: string[] = []
-  readonly #pending: Pending<{ body: string }>
+  readonly #pending: Pending<{ body: string; requestId?: string | null }>
   readonly #signal: AbortSignal | null | undefined
+  #requestId: string | null | undefined
+  #isClosed = false
   #wake: (() => void) | undefined
 
   constructor(scope: Scope, request: JsonObject, signal: AbortSignal | null | undefined) {
     this.#signal = signal
     this.#pending = scope.open('model', request, {
-      onPart: text => {
+      onPart: (text, requestId) => {
         this.#pending.hasParts = true
+        this.#requestId = requestId
         this.#parts.push(text)
         this.#changed()
       },
     })
-    // A client also aborts when the agent leaves its loop early. Such an agent acts on the first events, so the call goes
-    // on, and a replay finds the same ones.
+    // A client also aborts when the agent leaves its loop early.
     const abort = () => {
-      if (!this.#pending.hasParts) this.#pending.cancel(signal?.reason)
+      if (this.#pending.hasParts) void this.#close()
+      else this.#pending.cancel(signal?.reason)
       this.#changed()
     }
     const end = () => {
@@ -102,23 +103,41 @@ class Call {
 
   async whole(): Promise<Response> {
     await this.#arrival()
-    return new Response((await this.#pending.result).body, { headers: { 'content-type': 'application/json' } })
+    return new Response((await this.#pending.result).body, { headers: this.#headers('application/json') })
   }
 
   async streamed(): Promise<Response> {
     await this.#arrival()
+    let unread = ''
+    let isLast = false
     const pull = async (stream: ReadableStreamDefaultController<Uint8Array>) => {
-      await this.#arrival()
-      const part = this.#parts.shift()
-      stream.enqueue(Buffer.from(part ?? (await this.#pending.result).body))
-      if (part === undefined) stream.close()
+      this.#signal?.throwIfAborted()
+      if (unread === '') {
+        await this.#arrival()
+        isLast = this.#parts.length === 0
+        unread = this.#parts.shift() ?? (await this.#pending.result).body
+      }
+      // A client looks at its signal only between chunks. With one event in each, an abort ends a replay at the same event.
+      const end = this.#pending.scope.hasNewDefaults ? unread.indexOf('\n\n') : -1
+      const chunk = end < 0 ? unread : unread.slice(0, end + 2)
+      unread = unread.slice(chunk.length)
+      stream.enqueue(Buffer.from(chunk))
+      if (isLast && unread === '') stream.close()
     }
     // A framework runs tools in the async context of the stream, which must not depend on the number of parts.
-    const body = new ReadableStream(
-      { pull: AsyncResource.bind(pull), cancel: () => this.#pending.result.then(ignore, ignore) },
-      { highWaterMark: 0 },
-    )
-    return new Response(body, { headers: { 'content-type': 'text/event-stream' } })
+    const body = new ReadableStream({ pull: AsyncResource.bind(pull), cancel: () => this.#close() }, { highWaterMark: 0 })
+    return new Response(body, { headers: this.#headers('text/event-stream') })
+  }
+
+  /** An agent that leaves a stream early acts on a part of the answer, so a replay must find that part. */
+  #close(): Promise<void> {
+    if (!this.#isClosed && !this.#pending.settled) this.#pending.scope.notify('close', { target: this.#pending.id })
+    this.#isClosed = true
+    return this.#pending.result.then(ignore, ignore)
+  }
+
+  #headers(mediaType: string): Record<string, string> {
+    return { ...idHeaders(this.#requestId), 'content-type': mediaType }
   }
 
   /** Waits for a part or for the end. A call that has failed throws its failure after its last part. */
@@ -126,7 +145,7 @@ class Call {
     this.#signal?.throwIfAborted()
     if (this.#parts.length === 0 && !this.#pending.settled) await new Promise<void>(resolve => (this.#wake = resolve))
     this.#signal?.throwIfAborted()
-    if (this.#parts.length === 0) await this.#pending.result
+    if (this.#parts.length === 0) this.#requestId = (await this.#pending.result).requestId
   }
 
   #changed(): void {

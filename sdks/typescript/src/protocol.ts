@@ -64,7 +64,7 @@ export type GatewayMessage =
   | StartMessage
   | CallMessage
   | DeliverMessage
-  | { type: 'part'; scope: number; request: number; text: string }
+  | { type: 'part'; scope: number; request: number; text: string; requestId?: string | null }
   | { type: 'abort'; scope: number }
   | { type: 'end'; scope: number; reason: 'finished' | 'cancelled' | 'suspended' }
   | Greeting

@@ -34,7 +34,7 @@ export interface Flow {
 export interface RequestOptions {
   /** Each runs in the scope of a `call` message. */
   functions?: Partial<Record<CallMessage['function'], (message: CallMessage, signal: AbortSignal) => unknown>>
-  onPart?: (text: string) => void
+  onPart?: (text: string, requestId?: string | null) => void
   /** Cancels the request, as the flow's own signal does. */
   signal?: AbortSignal
   /** The gateway answers at once, and the flow stays where it is. */

@@ -20,11 +20,14 @@ export interface ToolCall {
 /** One reply of a scripted model. */
 export type Reply = string | ToolCall | readonly (string | ToolCall)[]
 
+/** A scripted provider's vectors, its count of tokens, or its HTTP error. The retry of an error takes the next reply. */
+export type ProviderReply = { embeddings: number[][] } | { tokens: number } | { status: number; code?: string; message?: string }
+
 export interface TestHostOptions {
   /** The release whose defaults the host has. Give it what you give `serve`. */
   defaults?: string | undefined
   /** The replies of each backend, in their order. No provider is called. */
-  models?: Record<string, readonly Reply[]>
+  models?: Record<string, readonly (Reply | ProviderReply)[]>
   /** Whether each step is replayed when it completes or is suspended. A difference fails the test. Default: true. */
   replay?: boolean
   /** Limits the real time of each call. Default: 30 seconds. */
@@ -177,14 +180,20 @@ function idOf(run: Run): string {
   return run.id
 }
 
-function script(replies: readonly Reply[]): JsonObject[] {
+function script(replies: readonly (Reply | ProviderReply)[]): JsonObject[] {
   if (typeof replies === 'string') throw new TypeError("A model's script is an array of replies, not a string.")
   return replies.map(reply => {
+    if (isOfProvider(reply)) return reply
     const parts = [reply].flat()
     const texts = parts.filter(part => typeof part === 'string')
     const toolCalls = parts.filter(part => typeof part !== 'string').map(toolCall)
     return { text: texts.length > 0 ? texts.join('') : null, toolCalls }
   })
+}
+
+function isOfProvider(reply: Reply | ProviderReply): reply is ProviderReply {
+  const { embeddings, tokens, status } = Object(reply) as JsonObject
+  return Array.isArray(embeddings) || typeof (tokens ?? status) === 'number'
 }
 
 function toolCall(call: ToolCall): JsonObject {

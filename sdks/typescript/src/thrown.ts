@@ -22,9 +22,24 @@ export interface Thrown {
 }
 
 const restored = new WeakMap<object, { classes: string[]; isFailure: boolean; ref: number | undefined }>()
+let recognizer: ((error: object) => void) | undefined
+
+/** Shows an unknown error to the function before `instanceof` rejects it, so that the function can `adopt` it. */
+export function recognize(inspect: (error: object) => void): void {
+  recognizer = inspect
+  matchByName()
+}
+
+/** Lets a client's error pass for the failure that has caused it. The error's own members stay. */
+export function adopt(error: object, failure: EffectFailure): void {
+  restored.set(error, { classes: [], isFailure: true, ref: failure.ref })
+  for (const [member, value] of Object.entries(failure)) {
+    if (!(member in error)) Object.defineProperty(error, member, { value, writable: true, configurable: true })
+  }
+}
 
 export function describe(error: object, depth = 0): Thrown {
-  const classes: string[] = []
+  const classes = [...(restored.get(error)?.classes ?? [])]
   for (let owner = Object.getPrototypeOf(error); owner; owner = Object.getPrototypeOf(owner)) classes.push(owner.constructor.name)
   const { message = '', response, cause, errors } = error as JsonObject
   const status = (response as JsonObject | undefined)?.status
@@ -60,6 +75,7 @@ export function impersonate<T extends Error>(error: T, { classes, text, response
 
 /** Returns the number of a delivered failure. The member `ref` of a restored error may be its own. */
 export function numberOf(failure: Failure): number | undefined {
+  if (!restored.has(failure)) recognizer?.(failure)
   return restored.has(failure) ? restored.get(failure)?.ref : failure.ref
 }
 
@@ -80,6 +96,7 @@ function matchByName(): void {
   const isInstance = Function.prototype[Symbol.hasInstance]
   function matches(this: { name: string; prototype: object }, value: object): boolean {
     if (isInstance.call(this, value)) return true
+    if (!restored.has(value) && isInstance.call(Error, value)) recognizer?.(value)
     const known = restored.get(value)
     if (!known?.classes.includes(this.name)) {
       return known?.isFailure === true && (this === EffectFailure || isInstance.call(this, EffectFailure.prototype))

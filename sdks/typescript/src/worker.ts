@@ -151,7 +151,7 @@ export class Worker {
       case 'deliver':
         return scope?.deliver(message)
       case 'part':
-        return scope?.pending.get(message.request)?.options.onPart?.(message.text)
+        return scope?.pending.get(message.request)?.options.onPart?.(message.text, message.requestId)
       case 'abort':
         return scope?.abort('The gateway has cancelled the call.')
       case 'end':

@@ -98,3 +98,18 @@ test.each(['/missing/coordination', 'false'])('%s as the command stops the start
 
   await expect(TestHost.start([support])).rejects.toThrow(GatewayError)
 })
+
+test('a script has embeddings, counts and errors', async () => {
+  const searcher = agent('searcher.v1', { input: z.object({}) }, async (_, ctx) => {
+    const { embeddings, responses } = new OpenAI(ctx.model('main'))
+    const request = { model: 'm', input: 'a' }
+    const { data } = await embeddings.create(request)
+    const count = await responses.inputTokens.count(request)
+    const code = await responses.create(request).catch(error => error instanceof OpenAI.BadRequestError && error.code)
+    return [data[0]!.embedding, count.input_tokens, code]
+  })
+  const main = [{ embeddings: [[0.5, 2]] }, { tokens: 12 }, { status: 503 }, { status: 400, code: 'too_long' }]
+  await using host = await TestHost.start([searcher], { defaults: '0.6', models: { main } })
+
+  expect(await host.runToEnd(await host.submit(searcher, {}))).toEqual([[0.5, 2], 12, 'too_long'])
+})

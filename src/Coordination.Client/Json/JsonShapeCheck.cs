@@ -20,6 +20,9 @@ internal sealed class JsonShapeCheck(JsonElement root, bool allowUnknownMembers,
     /// <summary>Bytes of subschemas that may still be visited. A large schema applied to a long list must not stall a host; the rest passes unchecked.</summary>
     private long budget = 20_000_000;
 
+    /// <summary>Whether the schema is a model's response format. Unions are then checked, and what is too large to check passes.</summary>
+    public bool IsResponseFormat { get; init; }
+
     public IReadOnlyList<ShapeProblem> Run(JsonElement value, string path)
     {
         Check(root, value, path, depth: 0, isProperty: false);
@@ -28,7 +31,7 @@ internal sealed class JsonShapeCheck(JsonElement root, bool allowUnknownMembers,
 
     private void Check(JsonElement schema, JsonElement value, string path, int depth, bool isProperty)
     {
-        if (constraint is not null && problems.Count == 0 && (depth > MaxDepth || budget <= 0))
+        if (constraint is not null && !IsResponseFormat && problems.Count == 0 && (depth > MaxDepth || budget <= 0))
             problems.Add(new(path, "It is too large or too deeply nested to be validated."));
         if (depth > MaxDepth || budget <= 0 || problems.Count >= MaxProblems)
             return;
@@ -55,6 +58,10 @@ internal sealed class JsonShapeCheck(JsonElement root, bool allowUnknownMembers,
         {
             problems.Add(new(path, violation));
         }
+        else if (IsResponseFormat && schema.At("anyOf").AsItems().Concat(schema.At("oneOf").AsItems()).ToList() is [_, ..] alternatives)
+        {
+            CheckUnion(alternatives, value, path, depth);
+        }
         // Beside anyOf .NET requires a type discriminator, even where the base type is read without one.
         else if (value.ValueKind == JsonValueKind.Object && !schema.TryGetProperty("anyOf", out _))
         {
@@ -65,6 +72,26 @@ internal sealed class JsonShapeCheck(JsonElement root, bool allowUnknownMembers,
             foreach (var (index, item) in value.EnumerateArray().Index().Skip(Listed(Keyword(schema, "prefixItems")).Length))
                 Check(items, item, $"{path}[{index}]", depth + 1, isProperty: false);
         }
+    }
+
+    /// <summary>Reports the problems of all alternatives, unless one fits.</summary>
+    private void CheckUnion(List<JsonElement> alternatives, JsonElement value, string path, int depth)
+    {
+        var (before, found) = (problems.Count, new List<ShapeProblem>());
+        foreach (var alternative in alternatives)
+        {
+            Check(alternative, value, path, depth + 1, isProperty: false);
+            if (problems.Count == before)
+                return;
+            found.Add(problems[before]);
+            problems.RemoveRange(before, problems.Count - before);
+        }
+        problems.Add(
+            new(
+                path,
+                Text.Bounded(string.Join(" Or ", found.Select(one => one.Path == path ? one.Message : $"{one.Path}: {one.Message}")), 400)
+            )
+        );
     }
 
     private void CheckMembers(JsonElement schema, JsonElement value, string path, int depth)

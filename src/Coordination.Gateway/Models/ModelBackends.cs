@@ -1,22 +1,13 @@
 using System.Collections;
 using Microsoft.Extensions.AI;
+using static Coordination.Gateway.ModelServer;
 
 namespace Coordination.Gateway;
 
 /// <summary>The providers that a program may call by name. Their addresses and keys stay in the gateway.</summary>
 internal sealed class ModelBackends : IDisposable
 {
-    private const string Prefix = "COORDINATION_MODEL_";
-
-    private static readonly Dictionary<string, string> UsualUrls = new(StringComparer.Ordinal)
-    {
-        ["openai"] = "https://api.openai.com/v1",
-        ["anthropic"] = "https://api.anthropic.com",
-    };
-
-    private readonly Dictionary<string, (ModelServer Server, (string Backend, string? Model)[] Fallbacks)> backends = new(
-        StringComparer.Ordinal
-    );
+    private readonly Dictionary<string, ModelServer> backends;
     private readonly HttpClient http;
 
     /// <param name="variables">Environment variables, of which those with the prefix count.</param>
@@ -24,12 +15,7 @@ internal sealed class ModelBackends : IDisposable
     /// <exception cref="ArgumentException">A variable is invalid.</exception>
     public ModelBackends(IReadOnlyDictionary<string, string> variables, HttpMessageHandler? handler = null)
     {
-        var set = variables.Where(one => IsSetting(one.Key) && !string.IsNullOrWhiteSpace(one.Value));
-        foreach (var settings in set.GroupBy(one => BackendOf(one.Key), one => one, StringComparer.Ordinal))
-        {
-            backends[settings.Key] = Read(settings.Key, settings.ToDictionary(one => one.Key.Split('_')[^1], one => one.Value.Trim()));
-        }
-
+        backends = BackendVariables.Read(variables);
         foreach (var (name, backend) in backends)
         {
             if (backend.Fallbacks.Select(one => one.Backend).FirstOrDefault(other => !backends.ContainsKey(other)) is { } unknown)
@@ -46,6 +32,8 @@ internal sealed class ModelBackends : IDisposable
         {
             AllowAutoRedirect = false,
             UseCookies = false,
+            // Until then, a provider goes on generating a stream that was closed.
+            ResponseDrainTimeout = TimeSpan.FromMilliseconds(250),
             PooledConnectionLifetime = TimeSpan.FromMinutes(5),
         };
         http = new HttpClient(new EffectHttpHandler(handler)) { Timeout = Timeout.InfiniteTimeSpan };
@@ -57,9 +45,9 @@ internal sealed class ModelBackends : IDisposable
     public static ModelBackends FromEnvironment() =>
         new(Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().ToDictionary(one => $"{one.Key}", one => $"{one.Value}"));
 
-    /// <summary>Returns the chain of models that sends this one request.</summary>
+    /// <summary>Returns the chain of models that sends this one request. It passes the options that cannot arrive to <paramref name="refuse"/>.</summary>
     /// <exception cref="PermanentFailure">The gateway has no such backend.</exception>
-    public IChatClient ClientFor(string name, WireRequest request)
+    public IChatClient ClientFor(string name, WireCall call, Action<string> refuse)
     {
         if (!backends.TryGetValue(name, out var backend))
         {
@@ -70,50 +58,35 @@ internal sealed class ModelBackends : IDisposable
             );
         }
 
-        return (request.IsContinuation ? [] : backend.Fallbacks).Aggregate(
-            One(name, null),
-            (chain, next) => chain.Or(One(next.Backend, next.Model))
-        );
+        (string Backend, string? Model)[] chain =
+        [
+            (name, null),
+            .. call.Request is { IsContinuation: false, Format.Generates: true } ? backend.Fallbacks : [],
+        ];
+        var options = call.Options.Beyond(backend);
+        call = call with { Options = options, CheckOptions = CheckOptions };
+        var price = call.Request.Format.CountsTokens ? ModelPrice.FromUsd(0, 0) : null;
+        var client = chain
+            .Select(one => new WireChatClient(http, backends[one.Backend], call, one.Model).AtBackend(one.Backend, price))
+            .Aggregate((first, next) => first.Or(next));
+        return call.Schema is null ? client : new CheckedChatClient(client, StructuredAnswers.RecordedProblem) { StreamsLive = true };
 
-        IChatClient One(string at, string? model) => new WireChatClient(http, backends[at].Server, request, model).AtBackend(at);
+        // The fallbacks count at once, so that a missing setting does not first show during an outage.
+        void CheckOptions()
+        {
+            if (options.Deployment is { } other)
+            {
+                throw new PermanentFailure(
+                    $"The client asks for the deployment '{Text.Bounded(other, 100)}', which {backend.Variable("URL")} does not name."
+                );
+            }
+
+            if (chain.SelectMany(one => options.RefusalsOf(backends[one.Backend])).Distinct().ToList() is [_, ..] refusals)
+            {
+                refuse(string.Join(' ', refusals.Take(4)));
+            }
+        }
     }
 
     public void Dispose() => http.Dispose();
-
-    /// <summary>The variables without a backend's name belong to <c>coordination models check</c>.</summary>
-    private static bool IsSetting(string variable) =>
-        variable.StartsWith(Prefix, StringComparison.Ordinal) && variable is not ($"{Prefix}KEY" or $"{Prefix}ENDPOINT");
-
-    private static string Variable(string backend, string setting) => $"{Prefix}{backend.ToUpperInvariant()}_{setting}";
-
-    private static string BackendOf(string variable) =>
-        variable[Prefix.Length..].Split('_') is [_, .., "URL" or "KEY" or "FALLBACK"] words
-            ? string.Join('_', words[..^1]).ToLowerInvariant()
-            : throw new ArgumentException(
-                $"{variable} is no setting. Use {Prefix}NAME_URL, {Prefix}NAME_KEY or {Prefix}NAME_FALLBACK.",
-                nameof(variable)
-            );
-
-    private static (ModelServer, (string, string?)[]) Read(string name, Dictionary<string, string> settings)
-    {
-        var address = settings.GetValueOrDefault("URL") ?? UsualUrls.GetValueOrDefault(name);
-        if (
-            !Uri.TryCreate(address, UriKind.Absolute, out var url)
-            || url is not { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" }
-        )
-        {
-            throw new ArgumentException(
-                $"{Variable(name, "URL")} must be the provider's base URL with http or https, and without a login or a query.",
-                nameof(settings)
-            );
-        }
-
-        var fallbacks =
-            from entry in settings
-                .GetValueOrDefault("FALLBACK", "")
-                .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-            let parts = entry.Split('/', 2)
-            select (parts[0], parts.ElementAtOrDefault(1));
-        return (new ModelServer(url, settings.GetValueOrDefault("KEY")), [.. fallbacks]);
-    }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Gateway;
@@ -6,9 +5,6 @@ namespace Coordination.Gateway;
 /// <summary>Makes the request <c>model</c>: one HTTP request of the program's own model client, as a journaled call.</summary>
 internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
 {
-    /// <summary>A program can choose neither the account nor the credentials.</summary>
-    private static readonly string[] ForwardedHeaders = ["anthropic-beta", "anthropic-version", "openai-beta"];
-
     public bool TryMake(RemoteRequest request)
     {
         if (request.Op != "model")
@@ -16,40 +12,28 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
             return false;
         }
 
-        request.Await(CallAsync(request), body => new { body });
+        request.Await(CallAsync(request), answer => answer);
         return true;
     }
 
-    /// <summary>Sends a live stream's parts as they arrive, and returns the rest of the provider's text.</summary>
-    private static async Task<string> StreamAsync(RemoteRequest request, WireRequest wire, IChatClient model, List<AIContent> contents)
+    private static ClientOptions OptionsOf(RemoteRequest request)
     {
-        var (sent, body) = (0, (string?)null);
-        await foreach (var update in model.GetStreamingResponseAsync(wire.Messages(), wire.Options(), request.Token))
+        var (options, session) = (ClientOptions.Read(request.Json), request.Context.Session);
+        if (options.Timeout is null || session.Defaults.HonorsClientOptions)
         {
-            contents.AddRange(update.Contents.OfType<FunctionCallContent>());
-            body ??= RecordedBody.Read(update.AdditionalProperties);
-            // A recorded answer has a finish reason. Text without one is what the program saw before it cancelled the stream.
-            var part = update switch
-            {
-                { RawRepresentation: WirePart live } => live.Text,
-                { RawRepresentation: null, FinishReason: null, Text: not "" } => StreamOpening.Of(wire.Format, update.Text),
-                _ => "",
-            };
-            if (part is not "")
-            {
-                sent += part.Length;
-                request.Send("part", new() { ["text"] = part });
-            }
+            return options;
         }
 
-        return body![sent..];
+        session.Warn("The gateway has ignored the timeout of a model's client. The defaults 0.6 apply it.");
+        return options with { Timeout = null };
     }
 
-    private static IEnumerable<(string, string)> HeadersOf(JsonElement json) =>
-        from header in json.Value("headers").AsMembers()
-        where ForwardedHeaders.Contains(header.Name, StringComparer.OrdinalIgnoreCase)
-        let value = header.Value.ToString()
-        select value.All(c => c is >= ' ' and <= '~') ? (header.Name, value) : throw JsonMembers.Invalid(header.Name, "printable ASCII");
+    private static void Refuse(EffectSession session, string refusal) =>
+        session.Warn(
+            session.Defaults.HonorsClientOptions
+                ? throw new PermanentFailure(refusal)
+                : $"The gateway has dropped an option of a model's client. {refusal}"
+        );
 
     /// <summary>
     /// A framework answers some calls itself: a handoff, a call of an unknown tool, and a call of a wrapped tool with
@@ -57,7 +41,11 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
     /// </summary>
     private static void ReportUnjournaledTools(RemoteRequest request, WireRequest wire)
     {
-        if (EffectScope.Current is not null || OpenToolCalls.Of(request).Unjournaled(wire.Messages()) is not [_, ..] tools)
+        if (
+            !wire.Format.Generates
+            || EffectScope.Current is not null
+            || OpenToolCalls.Of(request).Unjournaled(wire.Messages()) is not [_, ..] tools
+        )
         {
             return;
         }
@@ -79,17 +67,23 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
         }
     }
 
-    private async Task<string> CallAsync(RemoteRequest request)
+    private async Task<RecordedBody> CallAsync(RemoteRequest request)
     {
-        var json = request.Json;
-        var wire = new WireRequest(WireFormat.Named(json.Text("format")), json.Text("body")) { Headers = [.. HeadersOf(json)] };
+        var (json, session) = (request.Json, request.Context.Session);
+        var wire = new WireRequest(WireFormat.Named(json.Text("format")), json.Text("body"));
         ReportUnjournaledTools(request, wire);
-        using var model = request.Context.Model(backends.ClientFor(json.Text("backend"), wire));
+        var relay = new StreamRelay(request, wire, keepsEvents: session.Defaults.HonorsClientOptions);
+        var call = new WireCall(wire, OptionsOf(request))
+        {
+            Schema = session.Defaults.RepairsStructuredOutput ? wire.AnswerSchema : null,
+            Seen = session.Defaults.HonorsClientOptions ? relay.Seen : null,
+        };
+        using var model = request.Context.Model(backends.ClientFor(json.Text("backend"), call, refusal => Refuse(session, refusal)));
         List<AIContent> contents = [];
-        string body;
+        RecordedBody body;
         if (wire.IsStreamed)
         {
-            body = await StreamAsync(request, wire, model, contents);
+            body = await relay.RunAsync(model, contents);
         }
         else
         {

@@ -6,7 +6,9 @@ using Coordination.Contracts;
 namespace Coordination.Gateway;
 
 /// <summary>An exception of the program. Its stack trace is the program's own.</summary>
-internal sealed class ProgramException(string type, string message, string? traceback) : Exception($"{type}: {message}"), IForeignException
+internal sealed class ProgramException(string type, string message, string? traceback, Exception? cause = null)
+    : Exception($"{type}: {message}", cause),
+        IForeignException
 {
     public string Type => type;
 
@@ -24,7 +26,23 @@ internal sealed class ProgramErrors
     /// <summary>The delivered failures. The engine recognizes the very exception when the program lets one propagate.</summary>
     private readonly List<Exception> delivered = [];
 
+    private Exception? aborted;
+    private bool hasTimeLimitPassed;
+
     public static TransientFailure NotStarted() => new("The program did not start the call in time.", ReasonCode.DeadlineExceeded);
+
+    /// <summary>
+    /// Remembers whether the program has cancelled its last model call, as a client's own timer does. The client's error does not
+    /// name that call, but the step's next attempt must make it again. A durable time limit would only pass again.
+    /// </summary>
+    public void NoteEnd(RemoteRequest request, Exception? error)
+    {
+        hasTimeLimitPassed |= request.IsTimeLimit && error is null;
+        if (request.Op == "model")
+        {
+            aborted = error is OperationCanceledException && !request.HasParts ? error : null;
+        }
+    }
 
     /// <summary>Returns the failure as the program gets it.</summary>
     public object Describe(Exception error)
@@ -78,7 +96,8 @@ internal sealed class ProgramErrors
         var cause = new ProgramException(
             Text.Bounded(error.TextOrNull("type") ?? "Error", 100),
             message,
-            error.TextOrNull("traceback") is { } traceback ? traceback[Math.Max(0, traceback.Length - MaxTraceback)..] : null
+            error.TextOrNull("traceback") is { } traceback ? traceback[Math.Max(0, traceback.Length - MaxTraceback)..] : null,
+            error.TextOrNull("kind") == "timeout" && !hasTimeLimitPassed ? aborted : null
         );
         if (call is not null)
         {

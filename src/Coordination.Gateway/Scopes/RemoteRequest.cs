@@ -23,6 +23,9 @@ internal sealed class RemoteRequest(RemoteScope scope, JsonElement json, Cancell
     /// <summary>Whether the request only limits other requests.</summary>
     public bool IsTimeLimit { get; set; }
 
+    /// <summary>Whether the program has been sent a part of the request's stream.</summary>
+    public bool HasParts { get; set; }
+
     /// <summary>Whether the request was answered at once, and so does not advance its flow.</summary>
     public bool IsImmediate { get; private set; }
 

@@ -33,6 +33,7 @@ internal sealed class RemoteScope
     /// <summary>The program has the first activation, and the others wait for it.</summary>
     private readonly Queue<Activation> activations = new();
     private readonly CancellationTokenSource returned = new();
+    private readonly ClosingStreams streams;
     private EffectFailure? backoff;
     private int lastRequest;
     private bool hasEnded;
@@ -45,6 +46,7 @@ internal sealed class RemoteScope
         (Execution, this.isCall, this.stop) = (execution, isCall, stop);
         scheduler = execution.Context.Session.Scheduler.Current is { Call: null } flow ? flow.Scope : null;
         queue = new SerialQueue(Fail);
+        streams = new ClosingStreams(execution.Context.Session, open);
         Id = execution.Program.Open(batch => queue.Post(() => Receive(batch)));
     }
 
@@ -107,6 +109,7 @@ internal sealed class RemoteScope
     private void Deliver(RemoteRequest request, JsonNode? value, Exception? error, Exception? signal, ScopeScheduler.ActivationHold? hold)
     {
         open.Remove(request.Id);
+        Execution.Errors.NoteEnd(request, error);
         if (signal is not null)
         {
             Finish("suspended", signal);
@@ -160,12 +163,17 @@ internal sealed class RemoteScope
         var hold = activation?.Hold ?? scheduler?.HoldActivation();
         try
         {
-            var earlier = lastRequest;
-            foreach (var json in batch.Items("requests").TakeWhile(_ => reason is null))
+            HashSet<int> made = [];
+            var requests = streams.TakePostponed().Concat(batch.Items("requests").Select(Read));
+            foreach (
+                var request in requests
+                    .TakeWhile(_ => reason is null)
+                    .Where(request => !streams.Postpones(request, isReplay: scheduler is { Replay.IsOver: false }))
+            )
             {
-                var request = new RemoteRequest(this, json, new CancellationTokenSource());
                 // A request of another flow may follow a real timer that has happened to fire during this activation.
-                var isPrompt = request.After == activation?.After || request.After > earlier;
+                var isPrompt = request.After == activation?.After || made.Contains(request.After);
+                made.Add(request.Id);
                 Make(request, isPrompt ? hold : null);
             }
 
@@ -186,17 +194,19 @@ internal sealed class RemoteScope
         }
     }
 
+    private RemoteRequest Read(JsonElement json)
+    {
+        var request = new RemoteRequest(this, json, new CancellationTokenSource());
+        lastRequest = request.Id > lastRequest ? request.Id : throw OutOfOrder(request);
+        return request;
+    }
+
+    private static ArgumentException OutOfOrder(RemoteRequest request) =>
+        new($"Request {request.Id} must have a higher id than the last one, and follow an earlier request.", nameof(request));
+
     private void Make(RemoteRequest request, ScopeScheduler.ActivationHold? activation)
     {
-        if (request.Id <= lastRequest || !flows.TryGetValue(request.After, out var flow))
-        {
-            throw new ArgumentException(
-                $"Request {request.Id} must have a higher id than the last one, and follow an earlier request.",
-                nameof(request)
-            );
-        }
-
-        lastRequest = request.Id;
+        var flow = flows.GetValueOrDefault(request.After) ?? throw OutOfOrder(request);
         Execution.NoteRequest(request.Op);
         if (activation is null)
         {
@@ -224,6 +234,10 @@ internal sealed class RemoteScope
         if (request.Op == "cancel")
         {
             open.GetValueOrDefault(request.Json.Count("target") ?? 0)?.Cancel();
+        }
+        else if (request.Op == "close")
+        {
+            streams.Close(request.Json.Count("target") ?? 0);
         }
         else if (request.Op == "return")
         {
@@ -326,7 +340,11 @@ internal sealed class RemoteScope
 
     private void NoteLateCall(JsonElement batch)
     {
-        if (reason == "suspended" && !isCall && batch.Items("requests").Any(request => request.Text("op") is not ("cancel" or "return")))
+        if (
+            reason == "suspended"
+            && !isCall
+            && batch.Items("requests").Any(request => request.Text("op") is not ("cancel" or "close" or "return"))
+        )
         {
             lock (scheduler!.Step.Gate)
             {

@@ -12,19 +12,30 @@ internal sealed record WireUsage(JsonNode Usage, string? ServiceTier);
 /// <summary>Reads a provider's whole answer, or the events of its stream one by one.</summary>
 internal sealed class AnswerReader(WireFormat format)
 {
-    private readonly JsonObject usage = [];
+    private readonly StringBuilder finalText = new();
     private readonly List<AIContent> rest = [];
     private readonly List<(long? Index, string? Id, string? Name, StringBuilder Arguments)> calls = [];
+    private JsonObject usage = [];
     private string? model;
     private string? tier;
     private int searches;
     private bool hasHostedTool;
+    private bool isUnanswered;
 
     /// <summary>Null until the provider has ended the answer without an error.</summary>
     public ChatFinishReason? Finish { get; private set; }
 
     /// <summary>Whether a tool call has begun. The program must not see it, or what follows, before the answer is recorded.</summary>
     public bool HasCall { get; private set; }
+
+    /// <summary>The text that a client would parse; null if the model has refused, was cut off, or is not done yet.</summary>
+    public string? FinalText =>
+        HasCall || isUnanswered || (Finish ?? ChatFinishReason.Stop) != ChatFinishReason.Stop ? null : $"{finalText}";
+
+    /// <summary>Whether the stream has ended inside a tool call's arguments, without a finish reason that explains it.</summary>
+    public bool HasCutCall =>
+        Finish is null
+        && calls.Exists(call => call.Arguments.Length > 0 && WireContents.Call("", "", $"{call.Arguments}").Arguments is null);
 
     public void ReadWhole(JsonElement answer)
     {
@@ -61,7 +72,7 @@ internal sealed class AnswerReader(WireFormat format)
 
     private static TextReasoningContent? ThoughtOf(JsonElement text) => text.AsString() is { Length: > 0 } some ? new(some) : null;
 
-    private static ChatFinishReason? FinishOf(string? reason) =>
+    public static ChatFinishReason? FinishOf(string? reason) =>
         reason switch
         {
             null or "" or "error" or "network_error" or "insufficient_system_resource" => null,
@@ -87,13 +98,17 @@ internal sealed class AnswerReader(WireFormat format)
             AddArguments(index, function.At("arguments"));
         }
 
-        return TextOf(delta.At("content")) ?? TextOf(delta.At("refusal")) ?? (AIContent?)ThoughtOf(delta.At("reasoning_content"));
+        return TextOf(delta.At("content"))
+            ?? TextOf(delta.At("refusal"))
+            ?? (AIContent?)ThoughtOf(delta.At("reasoning_content"))
+            ?? ThoughtOf(delta.At("reasoning"));
     }
 
     private AIContent? ReadResponseEvent(JsonElement data)
     {
         ReadEnvelope(data.At("response"));
         var type = data.At("type").AsString();
+        ReadItem(type == "response.output_item.done" ? data.At("item") : default);
         if (data.At("item") is var item && item.At("call_id").AsString() is not null)
         {
             HasCall = true;
@@ -114,6 +129,8 @@ internal sealed class AnswerReader(WireFormat format)
         ReadEnvelope(data.At("message"));
         ReadEnvelope(delta);
         ReadEnvelope(data);
+        ReadItem(block);
+        finalText.Append(delta.At("text").AsString());
         if (block.At("type").AsString() == "tool_use")
         {
             BeginCall(index, block.At("id").AsString(), block.At("name").AsString());
@@ -132,16 +149,23 @@ internal sealed class AnswerReader(WireFormat format)
     private void AddArguments(long? index, JsonElement fragment) =>
         calls.FindLast(call => call.Index == index).Arguments?.Append(fragment.AsString());
 
-    /// <summary>Reads what surrounds the contents. A later count replaces an earlier one.</summary>
+    /// <summary>Reads what surrounds the contents.</summary>
     private void ReadEnvelope(JsonElement answer)
     {
         model = answer.At("model").AsString() is { Length: > 0 } named ? named : model;
         tier = answer.At("service_tier").AsString() ?? tier;
         searches = Math.Max(searches, answer.At("output").AsItems().Count(item => item.At("type").AsString() == "web_search_call"));
-        hasHostedTool |= answer
-            .At("output")
-            .AsItems()
-            .Any(item => item.At("type").AsString() is "code_interpreter_call" or "image_generation_call" or "file_search_call");
+        foreach (var item in answer.At("output").AsItems().Concat(answer.At("content").AsItems()))
+        {
+            ReadItem(item);
+        }
+
+        foreach (var choice in answer.At("choices").AsItems())
+        {
+            ReadChoice(choice);
+        }
+
+        isUnanswered |= answer.At("stop_reason").AsString() is "pause_turn" or "compaction";
         Finish ??= FinishOf(
             ChoiceOf(answer).At("finish_reason").AsString()
                 ?? answer.At("stop_reason").AsString()
@@ -150,10 +174,39 @@ internal sealed class AnswerReader(WireFormat format)
         );
         if (answer.At("usage") is { ValueKind: JsonValueKind.Object } counts)
         {
-            foreach (var count in counts.EnumerateObject().Where(count => count.Value.ValueKind != JsonValueKind.Null))
-            {
-                usage[count.Name] = JsonSerializer.SerializeToNode(count.Value);
-            }
+            usage = BillableParts.Merge(usage, JsonSerializer.SerializeToNode(counts))!.AsObject();
+        }
+    }
+
+    /// <summary>Reads an output item or a content block. Only the text after the last other item is the final answer.</summary>
+    private void ReadItem(JsonElement item)
+    {
+        if (item.At("type").AsString() is not { } type)
+        {
+            return;
+        }
+
+        hasHostedTool |= BillableParts.IsUnpricedItem(type, item.At("name").AsString());
+        isUnanswered |= type == "mcp_approval_request" || item.At("content").AsItems().Any(part => part.At("type").AsString() == "refusal");
+        HasCall |= type == "tool_use" || item.At("call_id").AsString() is not null;
+        if (type == "text")
+        {
+            finalText.Append(item.At("text").AsString());
+        }
+        else if (type is not ("reasoning" or "thinking" or "compaction"))
+        {
+            finalText.Clear().Append(type == "message" ? WireContents.TextOf(item.At("content")) : "");
+        }
+    }
+
+    private void ReadChoice(JsonElement choice)
+    {
+        var message = choice.Member("delta") ?? choice.At("message");
+        HasCall |= message.At("tool_calls").AsItems().Any() || message.Member("function_call") is not null;
+        if (choice.At("index").AsInteger() is null or 0)
+        {
+            isUnanswered |= TextOf(message.At("refusal")) is not null;
+            finalText.Append(WireContents.TextOf(message.At("content")));
         }
     }
 
@@ -164,13 +217,16 @@ internal sealed class AnswerReader(WireFormat format)
             return [];
         }
 
-        var (input, output) = format == WireFormat.Chat ? ("prompt_tokens", "completion_tokens") : ("input_tokens", "output_tokens");
+        var (input, output) =
+            format == WireFormat.Chat || format == WireFormat.Embeddings
+                ? ("prompt_tokens", "completion_tokens")
+                : ("input_tokens", "output_tokens");
         var cached = NumberIn(usage, $"{input}_details", "cached_tokens") ?? NumberIn(usage, "cache_read_input_tokens");
         // Anthropic counts the cache apart from the input.
         var apart = format == WireFormat.Messages ? (cached ?? 0) + (NumberIn(usage, "cache_creation_input_tokens") ?? 0) : 0;
         var details = new UsageDetails
         {
-            InputTokenCount = NumberIn(usage, input) + apart,
+            InputTokenCount = (NumberIn(usage, input) ?? (format.Generates ? null : NumberIn(usage, "total_tokens"))) + apart,
             OutputTokenCount = NumberIn(usage, output),
             TotalTokenCount = NumberIn(usage, "total_tokens"),
             CachedInputTokenCount = cached,

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Coordination.Gateway;
 
-/// <summary>Writes the beginning of a stream. Of a cancelled stream, the history has only the text that the program saw.</summary>
+/// <summary>Writes the beginning of a stream. Of a stream that was cancelled under the defaults 0.5, the history has only the text that the program saw.</summary>
 internal static class StreamOpening
 {
     public static string Of(WireFormat format, string text)

@@ -1,39 +1,39 @@
 using System.Net;
-using System.Net.Http.Headers;
 using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
 using System.Text;
 using System.Text.Json;
-using Coordination.Contracts;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Gateway;
 
-/// <summary>A provider's base URL, and its key if it needs one.</summary>
-internal sealed class ModelServer(Uri url, string? key)
+/// <summary>What all models of a chain share of a program's call.</summary>
+internal sealed record WireCall(WireRequest Request, ClientOptions Options)
 {
-    public Uri Url => url;
+    /// <summary>Refuses or reports options before a request is sent. A replay sends none, so it does not depend on today's settings.</summary>
+    public Action? CheckOptions { get; init; }
 
-    public string? Key => key;
+    /// <summary>The schema that the gateway validates; null if it validates none.</summary>
+    public JsonElement? Schema { get; init; }
+
+    /// <inheritdoc cref="ForwardedCall.Seen"/>
+    public Func<string?>? Seen { get; init; }
 }
-
-/// <summary>A provider's unsuccessful response. The message has its text.</summary>
-internal sealed class ProviderException(string message, HttpStatusCode status) : HttpRequestException(message, null, status);
-
-/// <summary>The events of a stream since its previous part, as the provider has sent them.</summary>
-internal sealed record WirePart(string Text);
 
 /// <summary>
 /// Sends a program's request as it is, and returns the provider's text inside the answer. It sits below <see cref="AgentContext.Model"/>, so the engine
-/// journals, retries, limits and charges the call. It ignores the messages that it is given, which only describe the request.
+/// journals, retries, limits and charges the call. Of the messages that it is given, it uses only a repair prompt.
 /// </summary>
 /// <param name="http">Has an <see cref="EffectHttpHandler"/>, through which the engine reads the provider's errors.</param>
 /// <param name="server">Where the request goes.</param>
-/// <param name="request">The program's request.</param>
+/// <param name="call">The program's call.</param>
 /// <param name="model">The model of a fallback; null for the one that the request names.</param>
-internal sealed class WireChatClient(HttpClient http, ModelServer server, WireRequest request, string? model) : IChatClient
+internal sealed class WireChatClient(HttpClient http, ModelServer server, WireCall call, string? model) : IChatClient
 {
-    /// <summary>With its escapes, the text must fit into one line of the protocol.</summary>
-    private const int MaxBytes = 32 << 20;
+    /// <summary>Anthropic's clients need it to assemble their final message.</summary>
+    private const string MessageStop = "event: message_stop\ndata: {\"type\":\"message_stop\"}\n\n";
+
+    private WireRequest Request => call.Request;
 
     public async Task<ChatResponse> GetResponseAsync(
         IEnumerable<ChatMessage> messages,
@@ -41,15 +41,10 @@ internal sealed class WireChatClient(HttpClient http, ModelServer server, WireRe
         CancellationToken cancellationToken = default
     )
     {
-        List<ChatResponseUpdate> updates = [];
-        await foreach (var update in GetStreamingResponseAsync(messages, options, cancellationToken))
-        {
-            updates.Add(update);
-        }
-
+        var updates = await GetStreamingResponseAsync(messages, options, cancellationToken).ToListAsync(CancellationToken.None);
         var response = updates.ToChatResponse();
         response.RawRepresentation = updates[^1].RawRepresentation;
-        return request.IsStreamed && response.FinishReason is null
+        return Request.IsStreamed && response.FinishReason is null
             ? throw new IOException("The stream ended without a finish reason.")
             : response;
     }
@@ -60,101 +55,153 @@ internal sealed class WireChatClient(HttpClient http, ModelServer server, WireRe
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        using var message = MessageFor(options?.ModelId);
-        using var response = await http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
-        var (answer, body) = (new AnswerReader(request.Format), new StringBuilder());
-        if (!response.IsSuccessStatusCode || !request.IsStreamed)
+        call.CheckOptions?.Invoke();
+        using var exchange = await OpenAsync(
+            options?.ModelId,
+            Request.RepairIn(messages),
+            Request.AddsUsage && !server.RefusesStreamOptions,
+            cancellationToken
+        );
+        if (!Request.IsStreamed)
         {
-            await response.Content.LoadIntoBufferAsync(MaxBytes, cancellationToken);
-            var bytes = await response.Content.ReadAsByteArrayAsync(cancellationToken);
-            if (!response.IsSuccessStatusCode)
-            {
-                throw Refusal(response, Encoding.UTF8.GetString(bytes));
-            }
-
-            answer.ReadWhole(UntrustedJson.Parse(bytes) ?? throw new JsonException("The provider's answer is not JSON."));
-            body.Append(Encoding.UTF8.GetString(bytes));
-        }
-        else
-        {
-            using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(cancellationToken));
-            for (var passed = 0; await ReadEventAsync(lines, cancellationToken) is var (text, data); )
-            {
-                var content = answer.ReadEvent(data);
-                if (body.Append(request.AddsUsage && IsOnlyUsage(data) ? "" : text).Length > MaxBytes)
-                {
-                    throw new CallFailedException(
-                        new(Certain: false, Retryable: false, ReasonCode.ContractInvalid, $"The stream exceeds {MaxBytes >> 20} MB.")
-                    );
-                }
-
-                if (content is not null)
-                {
-                    var part = answer.HasCall ? "" : body.ToString(passed, body.Length - passed);
-                    passed += part.Length;
-                    yield return new(ChatRole.Assistant, [content]) { RawRepresentation = new WirePart(part) };
-                }
-            }
+            yield return await ReadWholeAsync(exchange);
+            yield break;
         }
 
-        var end = answer.End();
-        end.AdditionalProperties = RecordedBody.Write(body.ToString());
-        yield return end;
+        await foreach (var update in ReadStreamAsync(exchange))
+        {
+            yield return update;
+        }
     }
 
     public object? GetService(Type serviceType, object? serviceKey = null) =>
-        serviceType == typeof(ChatClientMetadata) ? new ChatClientMetadata(request.Format.Provider, server.Url, model) : null;
+        serviceType == typeof(ChatClientMetadata) ? new ChatClientMetadata(Request.Format.Provider, server.Url, model)
+        : serviceType == typeof(ForwardedCall)
+            ? new ForwardedCall(Request.Format.Operation, Request.SizeOf)
+            {
+                IsFree = Request.Format.CountsTokens,
+                Timeout = server.Timeout,
+                Seen = call.Seen,
+            }
+        : null;
 
     public void Dispose() { }
 
-    private static bool IsOnlyUsage(JsonElement chunk) =>
-        chunk.At("usage").ValueKind == JsonValueKind.Object && !chunk.At("choices").AsItems().Any();
-
-    /// <summary>Returns the next server-sent event with its JSON, if it has any; null at the end of the stream.</summary>
-    private static async Task<(string Text, JsonElement Data)?> ReadEventAsync(StreamReader lines, CancellationToken cancellationToken)
+    /// <summary>Sends the request, and once more as the program has built it if the server refuses what the gateway has added.</summary>
+    private async Task<ProviderExchange> OpenAsync(
+        string? asked,
+        List<ChatMessage> repair,
+        bool addsUsage,
+        CancellationToken cancellationToken
+    )
     {
-        var (text, data) = (new StringBuilder(), new StringBuilder());
-        while (await lines.ReadLineAsync(cancellationToken) is { } line && (line.Length > 0 || text.Length == 0))
+        var exchange = new ProviderExchange(server, call.Options.For(server), cancellationToken);
+        try
         {
-            text.Append(line).Append('\n');
-            if (line.StartsWith("data:", StringComparison.Ordinal))
+            await exchange.SendAsync(http, Request.Format, Request.BodyFor(asked, repair, addsUsage));
+            return exchange;
+        }
+        catch (Exception error)
+        {
+            exchange.Dispose();
+            if (!addsUsage || !RefusesStreamOptions(error))
             {
-                data.Append(line.AsSpan("data:".Length)).Append('\n');
+                throw;
             }
         }
 
-        return text.Length == 0 ? null : ($"{text}\n", UntrustedJson.Parse(Encoding.UTF8.GetBytes(data.ToString())) ?? default);
+        EffectScope.Current?.BeginAnotherRequest();
+        var plain = await OpenAsync(asked, repair, addsUsage: false, cancellationToken);
+        server.RefusesStreamOptions = true;
+        return plain;
     }
 
-    /// <summary>The engine logs the message, and gives the run only the status and the provider's code.</summary>
-    private ProviderException Refusal(HttpResponseMessage response, string body)
+    private static bool RefusesStreamOptions(Exception error) =>
+        error is ProviderException { StatusCode: HttpStatusCode.BadRequest or HttpStatusCode.UnprocessableEntity }
+        && error.Message.Contains("stream_options", StringComparison.Ordinal);
+
+    private async Task<ChatResponseUpdate> ReadWholeAsync(ProviderExchange exchange)
     {
-        var said = server.Key is { } key ? body.Replace(key, "[key]", StringComparison.Ordinal) : body;
-        return new($"The provider answered HTTP {(int)response.StatusCode}: {Text.Bounded(said, 2_000)}", response.StatusCode);
+        var (answer, body) = (new AnswerReader(Request.Format), await exchange.ReadToEndAsync());
+        if (UntrustedJson.Parse(Encoding.UTF8.GetBytes(body)) is not { } json)
+        {
+            ThrowIfBroken(exchange);
+            throw new JsonException("The provider's answer is not JSON.");
+        }
+
+        answer.ReadWhole(json);
+        if (Request.Format.Generates)
+        {
+            return End(answer, body, exchange, answer.Finish);
+        }
+
+        var isComplete = Request.Format.CountsTokens
+            ? json.At("input_tokens").AsInteger() is not null
+            : json.At("data").AsItems().Count(item => item.Member("embedding") is not null) == Request.Results;
+        return isComplete
+            ? End(answer, body, exchange, ChatFinishReason.Stop)
+            : throw new JsonException("The provider's answer lacks a count or an embedding.");
     }
 
-    private HttpRequestMessage MessageFor(string? asked)
+    private async IAsyncEnumerable<ChatResponseUpdate> ReadStreamAsync(ProviderExchange exchange)
     {
-        var message = new HttpRequestMessage(HttpMethod.Post, $"{server.Url.AbsoluteUri.TrimEnd('/')}/{request.Format.Path}")
+        var (answer, progress, body) = (new AnswerReader(Request.Format), new StreamProgress(Request.Results), new StringBuilder());
+        var (passed, last) = (0, (ServerEvent?)null);
+        var addsUsage = Request.AddsUsage && !server.RefusesStreamOptions;
+        while (!IsOver() && await exchange.ReadEventAsync() is { IsDamaged: false } next)
         {
-            Content = new StringContent(request.BodyFor(asked), new MediaTypeHeaderValue("application/json")),
-        };
-        foreach (var (name, value) in request.Headers)
-        {
-            message.Headers.Add(name, value);
+            var content = answer.ReadEvent(next.Json);
+            progress.Read(last = next);
+            body.Append(addsUsage && next.HasUsage && !next.Json.At("choices").AsItems().Any() ? "" : next.Text);
+            // An agent that leaves at the finish reason must not close the stream before its usage has arrived.
+            var isLive = !(answer.HasCall || progress.IsComplete || progress.HasEnded);
+            if (content is not null || (isLive && next.HasContent))
+            {
+                var part = isLive ? body.ToString(passed, body.Length - passed) : "";
+                passed += part.Length;
+                yield return new(ChatRole.Assistant, content is null ? [] : [content])
+                {
+                    RawRepresentation = new ForwardedPart(part, exchange.RequestId),
+                };
+            }
         }
 
-        if (request.Format == WireFormat.Messages && !message.Headers.Contains("anthropic-version"))
+        var isComplete = progress.IsComplete && !answer.HasCutCall;
+        if (last is { IsError: true })
         {
-            message.Headers.Add("anthropic-version", "2023-06-01");
+            exchange.NoteError(last.Text);
+        }
+        else if (!isComplete)
+        {
+            ProviderExchange.NoteBreak(cause: null);
+            ThrowIfBroken(exchange);
         }
 
-        if (server.Key is { } key)
+        body.Append(Request.Format == WireFormat.Messages && !progress.HasEnded ? MessageStop : "");
+        yield return End(answer, body.ToString(), exchange, isComplete ? answer.Finish ?? ChatFinishReason.Stop : null);
+
+        bool IsOver() => progress.HasEnded || (server.OmitsDone && progress.IsComplete && (last!.HasUsage || server.RefusesStreamOptions));
+    }
+
+    private static void ThrowIfBroken(ProviderExchange exchange)
+    {
+        if (exchange.Break is { } error)
         {
-            var (name, value) = request.Format == WireFormat.Messages ? ("x-api-key", key) : ("Authorization", $"Bearer {key}");
-            message.Headers.TryAddWithoutValidation(name, value);
+            ProviderExchange.NoteBreak(error);
+            ExceptionDispatchInfo.Throw(error);
+        }
+    }
+
+    private ChatResponseUpdate End(AnswerReader answer, string body, ProviderExchange exchange, ChatFinishReason? finish)
+    {
+        var end = answer.End();
+        end.FinishReason = finish;
+        end.AdditionalProperties = new RecordedBody(body, exchange.RequestId).Write();
+        if (call.Schema is { } schema && answer.FinalText is { } text && StructuredAnswers.ProblemOf(schema, text) is { } problem)
+        {
+            end.AdditionalProperties[StructuredAnswers.Property] = problem;
         }
 
-        return message;
+        return end;
     }
 }

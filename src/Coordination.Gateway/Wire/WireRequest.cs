@@ -18,7 +18,12 @@ internal sealed class WireRequest
         Format = format;
         body = UntrustedJson.Parse(Encoding.UTF8.GetBytes(json)) is { ValueKind: JsonValueKind.Object } parsed
             ? parsed
-            : throw new ArgumentException("The body of a model call must be a JSON object.", nameof(json));
+            : throw new ArgumentException(
+                json.Contains("\\ud", StringComparison.OrdinalIgnoreCase)
+                    ? "The body of a model call has half of a surrogate pair, as after cutting a text inside an emoji. Providers refuse that. Use toWellFormed()."
+                    : "The body of a model call must be a JSON object.",
+                nameof(json)
+            );
         if (body.At("background").ValueKind == JsonValueKind.True)
         {
             throw new ArgumentException("A background response has no cost when its call ends. Remove 'background'.", nameof(json));
@@ -27,10 +32,20 @@ internal sealed class WireRequest
 
     public WireFormat Format { get; }
 
-    /// <summary>The headers that select features of the API.</summary>
-    public IReadOnlyList<(string Name, string Value)> Headers { get; init; } = [];
+    /// <summary>The number of choices or vectors that a complete answer has.</summary>
+    public long Results =>
+        Format != WireFormat.Embeddings
+            ? Math.Max(1, body.At("n").AsInteger() ?? 1)
+            : Math.Max(1, body.At("input").AsItems().Count(item => item.ValueKind != JsonValueKind.Number));
 
-    public bool IsStreamed => body.At("stream").ValueKind == JsonValueKind.True;
+    /// <summary>The schema that the answer must fit; null if the request does not ask for JSON.</summary>
+    public JsonElement? AnswerSchema =>
+        !Format.Generates ? null
+        : First(SchemaOfAnswer(), body.At("output_format").At("schema")) is { ValueKind: JsonValueKind.Object } schema ? schema
+        : First(body.At("response_format"), body.At("text").At("format")).At("type").AsString() == "json_object" ? NoParameters
+        : null;
+
+    public bool IsStreamed => Format.Generates && body.At("stream").ValueKind == JsonValueKind.True;
 
     /// <summary>Whether the provider stores the earlier messages, so that no fallback can answer.</summary>
     public bool IsContinuation =>
@@ -41,7 +56,17 @@ internal sealed class WireRequest
     public bool AddsUsage =>
         Format == WireFormat.Chat && IsStreamed && body.At("stream_options").At("include_usage").ValueKind != JsonValueKind.True;
 
-    public List<ChatMessage> Messages() => WireContents.MessagesOf(body.At(Format == WireFormat.Responses ? "input" : "messages"));
+    public List<ChatMessage> Messages() =>
+        Format == WireFormat.Embeddings && body.At("input") is { ValueKind: JsonValueKind.Array } inputs
+            ? [new(ChatRole.User, [.. inputs.AsItems().Select(input => new TextContent($"{input}"))])]
+            : WireContents.MessagesOf(body.At(Format.PromptMember));
+
+    /// <summary>Returns the rejected answer and the repair prompt that the engine has added to <see cref="Messages"/>, if any.</summary>
+    public List<ChatMessage> RepairIn(IEnumerable<ChatMessage> prompt) =>
+        AnswerSchema is null ? [] : [.. prompt.Skip(Messages().Count).Where(message => !string.IsNullOrWhiteSpace(message.Text))];
+
+    /// <inheritdoc cref="ForwardedCall.PromptBytes"/>
+    public long SizeOf(IList<ChatMessage> prompt) => Format.CountsTokens ? 0 : BodySize.Of(body) + RepairIn(prompt).Sum(PromptSize.Of);
 
     public ChatOptions Options()
     {
@@ -54,36 +79,49 @@ internal sealed class WireRequest
         {
             ModelId = body.At("model").AsString(),
             Instructions = instructions is "" ? null : instructions,
-            MaxOutputTokens = limit is > 0 and var each
-                ? (int)Math.Min((double)each * Math.Max(1, body.At("n").AsInteger() ?? 1), int.MaxValue)
+            MaxOutputTokens =
+                !Format.Generates ? 0
+                : limit is > 0 and var each ? (int)Math.Min((double)each * Math.Max(1, body.At("n").AsInteger() ?? 1), int.MaxValue)
                 : null,
             Tools = tools is [] ? null : tools,
             ResponseFormat = SchemaOfAnswer() is { ValueKind: JsonValueKind.Object } schema
                 ? ChatResponseFormat.ForJsonSchema(schema)
                 : null,
             // The journal's key ignores additional properties. This is how it covers the members that are not read here.
-            StopSequences = [CanonicalForms.Hashes(body)[0]],
+            StopSequences = [CanonicalForms.Hashes(body)[0] + (Format.Generates ? "" : Format.Path)],
         };
     }
 
     /// <summary>Returns the body for a model, which may be a fallback.</summary>
-    public string BodyFor(string? model)
+    public string BodyFor(string? model, List<ChatMessage> repair, bool addsUsage)
     {
-        if (!AddsUsage && model == body.At("model").AsString())
+        if (!addsUsage && repair is [] && model == body.At("model").AsString())
         {
             return body.GetRawText();
         }
 
         var sent = JsonObject.Create(body)!;
         sent["model"] = model;
-        if (AddsUsage)
+        if (addsUsage)
         {
             var options = sent["stream_options"] as JsonObject ?? (sent["stream_options"] = new JsonObject());
             options["include_usage"] = true;
         }
 
+        if (repair is not [])
+        {
+            var given = body.At(Format.PromptMember);
+            var earlier = given.AsString() is { } text
+                ? [MessageOf(new(ChatRole.User, text))]
+                : given.AsItems().Select(item => JsonSerializer.SerializeToNode(item));
+            sent[Format.PromptMember] = new JsonArray([.. earlier, .. repair.Select(MessageOf)]);
+        }
+
         return sent.ToJsonString();
     }
+
+    /// <summary>All three formats accept this form.</summary>
+    private static JsonObject MessageOf(ChatMessage message) => new() { ["role"] = message.Role.Value, ["content"] = message.Text };
 
     private static AITool ToolOf(JsonElement tool)
     {

@@ -43,7 +43,26 @@ internal sealed class ScriptedModels : HttpMessageHandler
             Shortage = $"The script of the backend '{backend}' had no reply left, so it answered with HTTP 400.";
             return Response(HttpStatusCode.BadRequest, "{}", "application/json");
         }
+        if (next.Count("status") is { } status)
+        {
+            var (code, message) = (next.TextOrNull("code"), next.TextOrNull("message") ?? "A scripted error.");
+            var error = JsonSerializer.Serialize(
+                new
+                {
+                    type = "error",
+                    error = new
+                    {
+                        type = code,
+                        code,
+                        message,
+                    },
+                }
+            );
+            return Response((HttpStatusCode)status, error, "application/json");
+        }
         var reply = new ScriptedReply(next, Interlocked.Increment(ref replies), body.TextOrNull("model"));
+        if (route == "embeddings")
+            return Response(HttpStatusCode.OK, reply.Embeddings(body.TextOrNull("encoding_format") == "base64"), "application/json");
         return body.Flag("stream")
             ? Response(HttpStatusCode.OK, reply.Streamed(route), "text/event-stream")
             : Response(HttpStatusCode.OK, reply.Whole(route), "application/json");

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Coordination.Gateway;
@@ -26,9 +27,36 @@ internal sealed class ScriptedReply(JsonElement reply, int number, string? model
             {
                 "responses" => Response("completed", [.. Items()]),
                 "messages" => Message([.. Blocks()], StopReason),
+                "count_tokens" or "input_tokens" => new { input_tokens = reply.Number("tokens") ?? Tokens },
                 _ => Completion("chat.completion", "message"),
             }
         );
+
+    /// <summary>OpenAI's clients ask for Base64 unless the agent has chosen a format.</summary>
+    public string Embeddings(bool inBase64)
+    {
+        var data = reply
+            .Items("embeddings")
+            .Select(vector => vector.Deserialize<float[]>()!)
+            .Select(
+                (vector, index) =>
+                    new
+                    {
+                        @object = "embedding",
+                        index,
+                        embedding = inBase64 ? Convert.ToBase64String(MemoryMarshal.AsBytes(vector.AsSpan())) : (object)vector,
+                    }
+            );
+        return JsonSerializer.Serialize(
+            new
+            {
+                @object = "list",
+                model,
+                data,
+                usage = new { prompt_tokens = Tokens, total_tokens = Tokens },
+            }
+        );
+    }
 
     public string Streamed(string route) =>
         route switch

@@ -36,6 +36,10 @@ internal sealed record ReleaseDefaults(string Release)
             RestartsPrograms = true,
             GatewayWaitsForMigrations = true,
             ExtendsShutdownTimeout = true,
+            HonorsClientOptions = true,
+            FollowsRetrySignals = true,
+            RepairsStructuredOutput = true,
+            TracesConversations = true,
         };
 
     public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Newest];
@@ -101,6 +105,18 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether a worker extends its application's default shutdown timeout to cover its grace periods. Otherwise it warns.</summary>
     public bool ExtendsShutdownTimeout { get; private init; }
+
+    /// <summary>Whether a gateway applies or refuses the options of a program's model client. Otherwise it drops them with a warning.</summary>
+    public bool HonorsClientOptions { get; private init; }
+
+    /// <summary>Whether a model call follows <c>x-should-retry</c> and is retried after HTTP 409, as the providers' clients do.</summary>
+    public bool FollowsRetrySignals { get; private init; }
+
+    /// <summary>Whether a gateway validates an answer against its request's schema, and asks for a repair.</summary>
+    public bool RepairsStructuredOutput { get; private init; }
+
+    /// <summary>Whether the spans of a turn have the conversation's id, instead of the step's.</summary>
+    public bool TracesConversations { get; private init; }
 
     /// <summary>Returns null if this release does not know them.</summary>
     public static ReleaseDefaults? Find(string release) => All.FirstOrDefault(defaults => defaults.Release == release.Trim());

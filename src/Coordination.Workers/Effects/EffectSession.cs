@@ -424,11 +424,12 @@ internal sealed partial class EffectSession
     /// <param name="key">From <see cref="ModelKeys"/>.</param>
     /// <param name="backend">The backend, for the retry budget.</param>
     /// <param name="asked">The <see cref="ModelAddress"/>, and why a fallback is asked.</param>
-    public EffectIntent ModelIntent(ModelKey key, string backend, byte[] asked) =>
+    /// <param name="timeout">The limit for one try; null for the default.</param>
+    public EffectIntent ModelIntent(ModelKey key, string backend, byte[] asked, TimeSpan? timeout = null) =>
         // Repeating a model call is harmless but costs money, so it has an intent, but no effect row to exclude other workers.
         new()
         {
-            Tool = new EffectTool(StopScopes.Models, EffectClass.Pure) { Backend = backend, Timeout = ModelTimeout }.Under(
+            Tool = new EffectTool(StopScopes.Models, EffectClass.Pure) { Backend = backend, Timeout = timeout ?? ModelTimeout }.Under(
                 settings.Command
             ),
             Args = asked,

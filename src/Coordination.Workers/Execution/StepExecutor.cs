@@ -96,6 +96,11 @@ internal sealed class StepExecutor(
                 await effects.ResumeAsync(stop);
                 context.TurnStart = loadTurn is null ? null : await loadTurn(stop);
                 context.UseHistory(effects);
+                if (context.TurnStart is { } turn && effects.Defaults.TracesConversations)
+                {
+                    StepTrace.SetConversation(turn.ConversationId);
+                }
+
                 CurrentStep.Value =
                     effects.Policy.HasHistory && CurrentStep.Value is { } current ? current with { History = effects } : CurrentStep.Value;
             }

@@ -92,19 +92,23 @@ internal sealed partial class ScopeScheduler
         if (retried.Length > 0)
         {
             Step.Append(new Amendment(AmendmentKind.Retry, retried));
-            Step.Append(
-                new Amendment(
-                    AmendmentKind.FollowsRetry,
-                    [
-                        .. Step
-                            .History.InScope(Key)
-                            .Where(state =>
-                                state.Number > since && !state.IsWithdrawn && !(state.IsExcused && Replay.Matcher.IsUnmatched(state))
-                            )
-                            .Select(state => state.Number),
-                    ]
-                )
-            );
+            var later = Step
+                .History.InScope(Key)
+                .Where(state => state.Number > since && !state.IsWithdrawn && !(state.IsExcused && Replay.Matcher.IsUnmatched(state)))
+                .ToList();
+            Step.Append(new Amendment(AmendmentKind.FollowsRetry, [.. later.Select(state => state.Number)]));
+            if (
+                causes is [{ Request.Kind: RequestKind.Model, Error: OperationCanceledException }]
+                && later is [_, ..]
+                && later.TrueForAll(state => state.Request.Kind is RequestKind.Read or RequestKind.Effect or RequestKind.Model)
+            )
+            {
+                // A client's timer has cancelled the call. It would fire again while the replay waited for the clean-up.
+                int[] cleanUp = [.. later.Select(state => state.Number)];
+                Step.Append(new Amendment(AmendmentKind.Unordered, cleanUp));
+                Step.Append(new Amendment(AmendmentKind.Excused, cleanUp));
+            }
+
             Array.ForEach(retried, number => failed.Remove(number));
         }
     }

@@ -89,7 +89,7 @@ internal sealed class AnswerStream(bool separatesUsage)
                 updates.Add(update);
                 held.Add(CopyOf(update));
                 hasToolCall |= update.Contents.Any(content => content is FunctionCallContent or InputRequestContent);
-                if (!hasToolCall && update.Contents.Any(IsPart))
+                if (!hasToolCall && (update.RawRepresentation is ForwardedPart || update.Contents.Any(IsPart)))
                 {
                     hasBegun = true;
                     held.ForEach(part => live.Writer.TryWrite(part));

@@ -75,6 +75,9 @@ internal sealed class CheckedChatClient(IChatClient inner, Func<ChatResponse, st
 {
     public Func<ChatResponse, string?> Check => check;
 
+    /// <summary>Whether the agent gets a stream's parts before the check. The step then replays after a rejected answer.</summary>
+    public bool StreamsLive { get; init; }
+
     public override Task<ChatResponse> GetResponseAsync(
         IEnumerable<ChatMessage> messages,
         ChatOptions? options = null,

@@ -53,13 +53,12 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
 
         async Task<(ChatResponse, bool, Rejection?)> JudgeAsync(IList<ChatMessage> asked)
         {
-            var (answer, _) = await CallAsync(asked, options, answerType: null, cancellationToken);
+            var (answer, _) = await CallAsync(asked, options, answerType: null, cancellationToken, stream);
             var isFinal = !answer.Messages.SelectMany(message => message.Contents).OfType<FunctionCallContent>().Any();
-            return (
-                answer,
-                isFinal,
-                isFinal && ProblemOf(answer) is { } problem ? AnswerCheck.Incomplete(answer) ?? new Rejection(problem) : null
-            );
+            var rejection = isFinal && ProblemOf(answer) is { } problem ? AnswerCheck.Incomplete(answer) ?? new Rejection(problem) : null;
+            return rejection is not null && stream is { HasBegun: true }
+                ? throw session.Suspension.Raise(session.ReplayNow("A streamed answer was rejected."))
+                : (answer, isFinal, rejection);
         }
     }
 
@@ -73,7 +72,8 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         session.Policy.Prompting(prompt);
         var stream = new AnswerStream(session.Policy.SeparatesUsage);
         // A check must see the whole answer first. A broken stream suspends the step, which would leave an enclosing effect in doubt.
-        var isLive = InnerClient.GetService<CheckedChatClient>() is null && EffectScope.Current is not { MustFinish: true };
+        var isLive =
+            InnerClient.GetService<CheckedChatClient>() is null or { StreamsLive: true } && EffectScope.Current is not { MustFinish: true };
         await foreach (var update in stream.PartsAsync(AnswerAsync(prompt, options, isLive ? stream : null, cancellationToken)))
         {
             yield return update;

@@ -30,6 +30,8 @@ internal sealed record ModelRoute(int Index, ModelAddress To, string? Backend, M
 
     public ProviderIdentity? Provider { get; init; }
 
+    public ForwardedCall? Forwarded { get; init; }
+
     public PriceLookup Lookup =>
         new(To.Model, [.. Provider?.PricePrefixes ?? [], .. Backend is null ? [] : (string[])[Backend]], To.Provider);
 
@@ -62,6 +64,7 @@ internal sealed record ModelRoute(int Index, ModelAddress To, string? Backend, M
                         return new ModelRoute(index, to, marked?.Backend, (index == 0 ? price : null) ?? marked?.Price)
                         {
                             Provider = ProviderIdentity.Of(model, known),
+                            Forwarded = model.GetService<ForwardedCall>(),
                             IsChatCompletions = ProviderIdentity.IsChatCompletions(model),
                             Server = known?.ProviderUri is { IsAbsoluteUri: true } server ? server : null,
                             IsInstrumented =

@@ -28,9 +28,11 @@ internal sealed class ModelTries(
     /// <summary>Takes the answer's parts as they arrive, if the caller streams.</summary>
     public AnswerStream? Stream { get; init; }
 
+    private string Operation => routes[0].Forwarded?.Operation ?? (inner is EmbeddingCall ? EmbeddingCall.Operation : "chat");
+
     /// <inheritdoc cref="Request.Form"/>
     private string Form =>
-        inner is EmbeddingCall ? Request.EmbeddingForm
+        Operation != "chat" ? Request.EmbeddingForm
         : options?.Tools is { Count: > 0 } ? "tools"
         : options?.ResponseFormat is ChatResponseFormatJson json ? $"json:{Text.Bounded(json.SchemaName ?? "", 100)}"
         : "text";
@@ -67,7 +69,7 @@ internal sealed class ModelTries(
                     }
                     catch (OperationCanceledException)
                     {
-                        call.Value = Stream?.SeenText;
+                        call.Value = routes[0].Forwarded?.Seen is { } forwarded ? forwarded() : Stream?.SeenText;
                         throw;
                     }
                 },
@@ -79,7 +81,7 @@ internal sealed class ModelTries(
             }
 
             var answer = await response;
-            if (inner is not EmbeddingCall)
+            if (Operation == "chat")
             {
                 session.Models.LastAnswering = answer.ModelId;
             }
@@ -194,7 +196,7 @@ internal sealed class ModelTries(
         // A replay sends nothing, and so need not adapt the prompt.
         var sent = new Lazy<SentPrompt>(() => SentPrompt.For(session, route, isChain: routes.Count > 1, prompt, options));
         ProviderAnswer? fresh = null;
-        var intent = session.ModelIntent(key, to.Backend, arguments) with
+        var intent = session.ModelIntent(key, to.Backend, arguments, route.Forwarded?.Timeout) with
         {
             Cancellation = cancellationToken,
             Prompt = parts,
@@ -203,10 +205,13 @@ internal sealed class ModelTries(
                 route.Lookup,
                 options?.MaxOutputTokens,
                 route.Price,
-                () => PromptHasher.Of(session).SizeOf(sent.Value.Messages, options)
+                () =>
+                    route.Forwarded?.PromptBytes(prompt)
+                    ?? PromptHasher.Of(session).SizeOf(sent.Value.Messages, options)
+                        + PromptSize.OfAdapter(inner, route, sent.Value.Messages, options)
             )
             {
-                Operation = inner is EmbeddingCall ? EmbeddingCall.Operation : "chat",
+                Operation = Operation,
                 Tags = route.Tags,
                 Route = new CallRoute(route.Index, route.Backend, route.Endpoint, hasFallback, Check is null ? null : Check.ReportTo)
                 {
@@ -315,12 +320,13 @@ internal sealed class ModelTries(
                 && ProviderErrors.Of(scope.LastResponse, error) is { } thrown
             )
         {
-            throw new CallFailedException(CallErrors.Read(thrown, scope.RetryAfter), error) { IsStale = thrown.IsStale };
+            var shouldRetry = session.Defaults.FollowsRetrySignals ? scope.LastResponse?.ShouldRetry : null;
+            throw new CallFailedException(CallErrors.Read(thrown, scope.RetryAfter, shouldRetry), error) { IsStale = thrown.IsStale };
         }
 
         if (answer.Failure is not { } failure)
         {
-            return answer;
+            return route.Forwarded is { IsFree: true } ? answer with { Usage = new(0, 0) } : answer;
         }
 
         if (answer.Usage is { } usage && CostOf(answer, route) is { MicroUsd: var cost, Note: null })

@@ -10,6 +10,12 @@ internal sealed record SentPrompt(IList<ChatMessage> Messages, ChatOptions? Opti
 
     public static SentPrompt For(EffectSession session, ModelRoute route, bool isChain, IList<ChatMessage> prompt, ChatOptions? options)
     {
+        if (route.Forwarded is not null)
+        {
+            // The client sends its own body, which nothing here could adapt.
+            return new(prompt, options) { IsPortable = true };
+        }
+
         var stored = session.Conversations.Stored;
         if (options?.ConversationId is not { } id)
         {

@@ -10,6 +10,7 @@ namespace Coordination.Workers;
 internal static class StepTrace
 {
     private const string AttemptCost = "coordination.attempt.cost_usd";
+    private const string ConversationId = "gen_ai.conversation.id";
 
     private static readonly Lock Costs = new();
 
@@ -61,24 +62,33 @@ internal static class StepTrace
         }
     }
 
-    /// <summary>Names the agent and its conversation, which lasts for all attempts of a step.</summary>
+    /// <summary>Gives the current attempt's span, and with it the spans of its calls, the id of the conversation whose turn it is.</summary>
+    public static void SetConversation(Guid id) => AttemptOf(Activity.Current)?.SetTag(ConversationId, $"{id}");
+
+    /// <summary>Names the agent and its conversation, which by default lasts for all attempts of a step.</summary>
     public static Activity SetAgent(this Activity span, string agentType, StepCommand command) =>
-        span.SetTag("gen_ai.agent.name", agentType).SetTag("gen_ai.conversation.id", $"{command.RunId}/{command.StepId}");
+        span.SetTag("gen_ai.agent.name", agentType)
+            .SetTag(ConversationId, AttemptOf(span)?.GetTagItem(ConversationId) ?? $"{command.RunId}/{command.StepId}");
 
     /// <summary>Adds a call's cost to its span and to its attempt's total, because a tail sampler cannot add up spans.</summary>
     public static void AddCost(Activity call, double usd)
     {
         call.SetTag("coordination.cost_usd", usd);
-        var attempt = call.Parent;
-        while (attempt is not null && (attempt.Source != Spans.Source || attempt.Kind != ActivityKind.Consumer))
-        {
-            attempt = attempt.Parent;
-        }
-
+        var attempt = AttemptOf(call.Parent);
         lock (Costs)
         {
             attempt?.SetTag(AttemptCost, usd + (attempt.GetTagItem(AttemptCost) as double? ?? 0));
         }
+    }
+
+    private static Activity? AttemptOf(Activity? span)
+    {
+        while (span is not null && (span.Source != Spans.Source || span.Kind != ActivityKind.Consumer))
+        {
+            span = span.Parent;
+        }
+
+        return span;
     }
 
     /// <summary>Adds the run, step and attempt to every log line of the agent.</summary>

@@ -11,6 +11,12 @@ internal sealed record ModelUsage(long Input, long Output)
     public long Written { get; init; }
     public long WrittenForHour { get; init; }
 
+    /// <summary>
+    /// The provider's further requests to the model, such as a compaction. <see cref="Input"/> and <see cref="Output"/> include them, but each has
+    /// the rates of its own prompt's length.
+    /// </summary>
+    public IReadOnlyList<ModelUsage> Iterations { get; init; } = [];
+
     /// <summary>The web searches that the provider has run.</summary>
     public long Searches { get; init; }
 
@@ -28,6 +34,22 @@ internal sealed record ModelUsage(long Input, long Output)
 
     /// <summary>Returns the cost in millionths of a US dollar, and one of <see cref="CostNotes"/> if it is not exact.</summary>
     public (long MicroUsd, string? Note) CostAt(ModelPrice standard)
+    {
+        if (Iterations.Count == 0 || ReportedUsd is not null)
+        {
+            return CostOfOneAt(standard);
+        }
+
+        var own = this with { Input = Input - Iterations.Sum(one => one.Input), Output = Output - Iterations.Sum(one => one.Output) };
+        var costs = Iterations.Select(one => one with { Tier = Tier }).Prepend(own).Select(one => one.CostOfOneAt(standard)).ToList();
+        var notes = costs.Select(cost => cost.Note).OfType<string>().ToList();
+        return (
+            (long)Math.Min(costs.Sum(cost => (decimal)cost.MicroUsd), long.MaxValue),
+            notes.Contains(CostNotes.About) ? CostNotes.About : notes.FirstOrDefault()
+        );
+    }
+
+    private (long MicroUsd, string? Note) CostOfOneAt(ModelPrice standard)
     {
         var ofTier = Tier switch
         {

@@ -28,12 +28,25 @@ internal static class ProviderUsage
     {
         // Anthropic's stream has the details in its first event, and OpenAI's streams have them in their last.
         var carriers = raws.Select(raw => At(raw, "Response") ?? At(raw, "Value", "Message") ?? raw).ToList();
-        var native = carriers.Select(one => At(one, "Usage")).LastOrDefault(usage => usage is not null);
-        var json = native as JsonNode ?? ProviderItems.Write(native)?["json"];
+        var json = carriers
+            .Select(one => At(one, "Usage") ?? At(one, "Value", "Usage"))
+            .OfType<object>()
+            .Select(native => native as JsonNode ?? ProviderItems.Write(native)?["json"])
+            .Aggregate((JsonNode?)null, BillableParts.Merge);
         var usage = response.Usage ??= FromResponsesFormat(json);
         if (usage is null or { InputTokenCount: null or <= 0, OutputTokenCount: null or <= 0, TotalTokenCount: null or <= 0 })
         {
             return null;
+        }
+
+        // Anthropic's adapter lets a zero in the last event replace the counts of the first.
+        if (
+            raws.Any(raw => At(raw, "Value", "Usage") is not null)
+            && OfAnthropic(json) is var whole
+            && whole.Input > (usage.InputTokenCount ?? 0)
+        )
+        {
+            (usage.InputTokenCount, usage.CachedInputTokenCount) = (whole.Input, whole.Cached);
         }
 
         // Gemini counts what its own tools feed back to the model apart from the prompt.
@@ -47,8 +60,15 @@ internal static class ProviderUsage
         var searches = Count(usage, "WebSearchRequests") is > 0 and var reported
             ? reported
             : contents.OfType<WebSearchToolCallContent>().DistinctBy(call => call.CallId).Count();
-        return new ModelUsage(input, output)
+        ModelUsage[] apart =
+        [
+            .. (In(json, "iterations") as JsonArray ?? [])
+                .Where(one => TextIn(one, "type") is not ("message" or "fallback_message"))
+                .Select(OfAnthropic),
+        ];
+        return new ModelUsage(input + apart.Sum(one => one.Input), output + apart.Sum(one => one.Output))
         {
+            Iterations = apart,
             Cached = usage.CachedInputTokenCount is > 0 and var cached ? cached : NumberIn(json, "prompt_cache_hit_tokens") ?? 0,
             Written = CacheWrites.Select(path => NumberIn(json, path) ?? 0).Append(Count(usage, "CacheCreationInputTokens")).Max(),
             WrittenForHour = NumberIn(json, "cache_creation", "ephemeral_1h_input_tokens") ?? 0,
@@ -66,14 +86,12 @@ internal static class ProviderUsage
                     searches == 0
                     && (contents.Exists(CitesTheWeb) || http?.Text.Contains("\"url_citation\"", StringComparison.Ordinal) is true)
                 )
-                || raws.Select(raw => At(raw, "Value", "Usage"))
-                    .OfType<object>()
-                    .Any(last => HasSurcharge(usage, ProviderItems.Write(last)?["json"]))
+                || raws.SelectMany(ItemsOf).Any(IsUnpriced)
                 || carriers.Exists(HasGeminiSurcharge),
         };
     }
 
-    /// <summary>Adds a stream's report of usage to the earlier ones. A report that counts the prompt again is cumulative, and replaces them.</summary>
+    /// <summary>Adds a stream's report of usage to the earlier ones. A report that counts the prompt again is cumulative, and replaces their lower counts.</summary>
     public static UsageDetails Combine(UsageDetails? earlier, UsageDetails next)
     {
         var sum = new UsageDetails();
@@ -83,8 +101,37 @@ internal static class ProviderUsage
         }
 
         sum.Add(next);
+        sum.InputTokenCount = Larger(sum.InputTokenCount, earlier?.InputTokenCount);
+        sum.OutputTokenCount = Larger(sum.OutputTokenCount, earlier?.OutputTokenCount);
+        sum.CachedInputTokenCount = Larger(sum.CachedInputTokenCount, earlier?.CachedInputTokenCount);
+        sum.TotalTokenCount = Larger(sum.TotalTokenCount, earlier?.TotalTokenCount);
         return sum;
+
+        static long? Larger(long? one, long? other) => one is null || other > one ? other : one;
     }
+
+    /// <summary>Anthropic counts the cache apart from the input.</summary>
+    private static ModelUsage OfAnthropic(JsonNode? usage)
+    {
+        var (cached, written) = (Of("cache_read_input_tokens"), Of("cache_creation_input_tokens"));
+        return new(Of("input_tokens") + cached + written, Of("output_tokens"))
+        {
+            Cached = cached,
+            Written = written,
+            WrittenForHour = Of("cache_creation", "ephemeral_1h_input_tokens"),
+        };
+
+        long Of(params ReadOnlySpan<string> path) => Math.Clamp(NumberIn(usage, path) ?? 0, 0, int.MaxValue);
+    }
+
+    /// <summary>Returns the output items of Responses and the content blocks of Anthropic, from an SDK's response or event.</summary>
+    private static IEnumerable<object> ItemsOf(object raw) =>
+        (At(raw, "Item") ?? At(raw, "Value", "ContentBlock")) is { } item
+            ? [item]
+            : (At(raw, "OutputItems") ?? At(raw, "Content")) as IEnumerable<object> ?? [];
+
+    private static bool IsUnpriced(object item) =>
+        ProviderItems.Write(item)?["json"] is { } json && BillableParts.IsUnpricedItem(TextIn(json, "type"), TextIn(json, "name"));
 
     /// <summary>Gemini and xAI count reasoning apart from the output, which shows in the total. OpenAI and Anthropic include it.</summary>
     private static long OutputOf(UsageDetails usage, long input)
@@ -124,15 +171,10 @@ internal static class ProviderUsage
             : tier;
     }
 
-    /// <summary>Audio has rates of its own, and so have Perplexity's searches. Anthropic bills compaction apart, and charges more for its fast mode and for US inference.</summary>
     private static bool HasSurcharge(UsageDetails usage, JsonNode? json) =>
         usage.AdditionalCounts?.Any(count => count.Value > 0 && count.Key.Contains("Audio", StringComparison.Ordinal)) is true
-        || NumberIn(json, "prompt_tokens_details", "audio_tokens") > 0
         || Count(usage, HostedTools) > 0
-        || NumberIn(json, "num_search_queries") > 0
-        || In(json, "iterations") is JsonArray { Count: > 1 }
-        || TextIn(json, "speed") == "fast"
-        || TextIn(json, "inference_geo") == "us";
+        || BillableParts.HasUnpricedUsage(json);
 
     private static bool HasGeminiSurcharge(object response) =>
         At(response, "Candidates", "0", "GroundingMetadata", "WebSearchQueries", "0") is not null
@@ -145,8 +187,7 @@ internal static class ProviderUsage
 
     private static bool IsBilledApart(AIContent content) =>
         content is CodeInterpreterToolCallContent or ImageGenerationToolCallContent
-        || (content is DataContent media && (media.HasTopLevelMediaType("image") || media.HasTopLevelMediaType("audio")))
-        || content.RawRepresentation?.GetType().Name == "FileSearchCallResponseItem";
+        || (content is DataContent media && (media.HasTopLevelMediaType("image") || media.HasTopLevelMediaType("audio")));
 
     private static long Count(UsageDetails usage, string name) => usage.AdditionalCounts?.GetValueOrDefault(name) ?? 0;
 }

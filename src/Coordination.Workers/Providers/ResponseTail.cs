@@ -13,9 +13,19 @@ internal sealed class ResponseTail
     private readonly Lock gate = new();
     private readonly List<byte> bytes = [];
 
-    private ResponseTail(HttpStatusCode status) => Status = status;
+    private ResponseTail(HttpResponseMessage response)
+    {
+        Status = response.StatusCode;
+        ShouldRetry =
+            response.Headers.TryGetValues("x-should-retry", out var values) && bool.TryParse(values.First(), out var said) ? said
+            : Status == HttpStatusCode.Conflict ? true
+            : null;
+    }
 
     public HttpStatusCode Status { get; }
+
+    /// <summary>Whether OpenAI's and Anthropic's clients would retry this error; null where they follow the usual rules of HTTP.</summary>
+    public bool? ShouldRetry { get; }
 
     /// <summary>Whether half a surrogate pair was replaced.</summary>
     public bool HadHalfPair { get; private set; }
@@ -36,7 +46,7 @@ internal sealed class ResponseTail
     {
         if (response.Content is not ObservedContent observed)
         {
-            response.Content = observed = new ObservedContent(response.Content, new ResponseTail(response.StatusCode));
+            response.Content = observed = new ObservedContent(response.Content, new ResponseTail(response));
         }
 
         return observed.Tail;

@@ -92,7 +92,7 @@ internal sealed class EffectScope
 
     public SentRequests Requests => Observed.IsEmpty ? Handled : Observed;
 
-    /// <summary>How a program in another language has described the exception of its function.</summary>
+    /// <summary>How a program in another language has described the exception of its function, or what its model client needs to raise its own.</summary>
     public JsonElement? ForeignError { get; set; }
 
     /// <summary>Why such a program cannot send the result that its function has returned.</summary>

@@ -41,14 +41,17 @@ internal sealed class ModelHost : IAsyncDisposable
     /// <summary>What the provider has got in this test.</summary>
     public ModelRequest[] Requests => [.. provider.Requests.Skip(earlierRequests)];
 
-    public static async Task<ModelHost> StartAsync(string[] command)
+    public Uri Endpoint => provider.Endpoint;
+
+    /// <summary>A server takes the provider's place for the backend <c>main</c>.</summary>
+    public static async Task<ModelHost> StartAsync(string[] command, Uri? server = null)
     {
         var (host, output) = (new ModelHost(), TextWriter.Synchronized(Console.Error));
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(40));
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(90));
         host.program = await ProgramConnection.OpenAsync(new GatewayOptions { Command = command, Output = output.WriteLine }, limit.Token);
         var variables = new Dictionary<string, string>
         {
-            ["COORDINATION_MODEL_MAIN_URL"] = $"{host.provider.Endpoint}",
+            ["COORDINATION_MODEL_MAIN_URL"] = $"{server ?? host.Endpoint}",
             ["COORDINATION_MODEL_MAIN_KEY"] = "main-key",
             ["COORDINATION_MODEL_KEY"] = "of another command",
             ["COORDINATION_MODEL_NARROW_URL"] = $"{host.provider.Endpoint}",
@@ -56,6 +59,23 @@ internal sealed class ModelHost : IAsyncDisposable
             ["COORDINATION_MODEL_CHAIN_URL"] = $"{host.provider.Endpoint}",
             ["COORDINATION_MODEL_CHAIN_KEY"] = "chain-key",
             ["COORDINATION_MODEL_CHAIN_FALLBACK"] = "main/second",
+            ["COORDINATION_MODEL_OPEN_URL"] = $"{host.Endpoint}",
+            ["COORDINATION_MODEL_OPEN_KEY"] = "open-key",
+            ["COORDINATION_MODEL_OPEN_ALLOWED_HEADERS"] = "X-Route, OpenAI-Project",
+            ["COORDINATION_MODEL_OPEN_ALLOWED_QUERY"] = "region",
+            ["COORDINATION_MODEL_AZURE_URL"] = $"{host.Endpoint}openai/deployments/first",
+            ["COORDINATION_MODEL_AZURE_KEY"] = "azure-key",
+            ["COORDINATION_MODEL_AZURE_KEY_HEADER"] = "api-key",
+            ["COORDINATION_MODEL_AZURE_QUERY"] = "api-version=2024-10-21",
+            ["COORDINATION_MODEL_GEMINI_URL"] = $"{host.Endpoint}v1beta/openai/",
+            ["COORDINATION_MODEL_GEMINI_KEY"] = "gemini-key",
+            ["COORDINATION_MODEL_PROXY_URL"] = $"{host.Endpoint}",
+            ["COORDINATION_MODEL_PROXY_KEY"] = "proxy-key",
+            ["COORDINATION_MODEL_PROXY_HEADERS"] = """{"Proxy-Auth": "Bearer proxy-secret"}""",
+            ["COORDINATION_MODEL_PROXY_ALLOWED_HEADERS"] = "X-Route",
+            ["COORDINATION_MODEL_HASTY_URL"] = $"{host.Endpoint}",
+            ["COORDINATION_MODEL_HASTY_KEY"] = "hasty-key",
+            ["COORDINATION_MODEL_HASTY_TIMEOUT"] = "0.2",
         };
         host.Test = await CoordinationTestHost.StartAsync(
             coordination =>
@@ -63,7 +83,7 @@ internal sealed class ModelHost : IAsyncDisposable
                     .Services.AddSingleton(new ModelBackends(variables))
                     .AddModelPrice("first", ModelPrice.FromUsd(input: 10, output: 100))
                     .AddRemoteAgents(host.program),
-            new TestHostOptions { Timeout = TimeSpan.FromSeconds(20) },
+            new TestHostOptions { Timeout = TimeSpan.FromSeconds(40), Defaults = RemoteDefaults.NamedBy(host.program)?.Release },
             limit.Token
         );
         return host;

@@ -35,6 +35,7 @@ public sealed class The_gateways_side_of_a_model_call
 
     [Theory]
     [InlineData("[]", "JSON object")]
+    [InlineData("""{"input":"\ud83d"}""", "surrogate")]
     [InlineData("""{"background":true}""", "background")]
     public void Refuses_a_request_that_it_cannot_journal(string body, string reason) =>
         Should.Throw<ArgumentException>(() => new WireRequest(WireFormat.Responses, body)).Message.ShouldContain(reason);
@@ -44,6 +45,12 @@ public sealed class The_gateways_side_of_a_model_call
     [InlineData("LOCAL_URL", "https://ann:secret@models.invalid", "without a login")]
     [InlineData("LOCAL_TOKEN", "secret", "COORDINATION_MODEL_LOCAL_TOKEN is no setting")]
     [InlineData("OPENAI_FALLBACK", "local/small", "COORDINATION_MODEL_LOCAL_URL is not set")]
+    [InlineData("OPENAI_HEADERS", "X-Auth: secret", "OPENAI_HEADERS must have a JSON object")]
+    [InlineData("OPENAI_HEADERS", """{"Host":"secret"}""", "cannot have 'Host'")]
+    [InlineData("OPENAI_ALLOWED_HEADERS", "Authorization", "must not replace the key")]
+    [InlineData("OPENAI_KEY_FILE", "missing.txt", "OPENAI_KEY_FILE cannot be read")]
+    [InlineData("OPENAI_TIMEOUT", "soon", "number of seconds")]
+    [InlineData("OPENAI_QUIRKS", "odd", "may list only")]
     public void Names_an_invalid_setting_without_its_secret(string name, string value, string expected)
     {
         var variables = new Dictionary<string, string> { [$"COORDINATION_MODEL_{name}"] = value };
@@ -55,12 +62,26 @@ public sealed class The_gateways_side_of_a_model_call
     }
 
     [Fact]
+    public void Follows_a_key_file_that_is_replaced()
+    {
+        var file = Path.GetTempFileName();
+        File.WriteAllText(file, "\uFEFFold\r\n");
+        var server = BackendVariables.Read(new Dictionary<string, string> { ["COORDINATION_MODEL_OPENAI_KEY_FILE"] = file })["openai"];
+
+        File.WriteAllText(file, "");
+        server.Key().ShouldBe("old");
+        File.WriteAllText(file, "new");
+        server.Key().ShouldBe("new");
+        File.Delete(file);
+    }
+
+    [Fact]
     public async Task Gives_the_log_a_provider_s_refusal_without_the_key()
     {
         using var provider = new RefusingProvider();
         using var http = new HttpClient(provider);
-        var server = new ModelServer(new Uri("https://models.invalid"), "secret");
-        using var client = new WireChatClient(http, server, new WireRequest(WireFormat.Responses, "{}"), model: null);
+        var server = new ModelServer("main", new Uri("https://models.invalid")) { Key = () => "secret" };
+        using var client = new WireChatClient(http, server, new(new WireRequest(WireFormat.Responses, "{}"), new()), model: null);
 
         var refusal = await Should.ThrowAsync<ProviderException>(() => client.GetResponseAsync([]));
 

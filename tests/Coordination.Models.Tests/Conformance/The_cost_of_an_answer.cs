@@ -77,6 +77,10 @@ public sealed class The_cost_of_an_answer(Installation installation) : IClassFix
     [InlineData(Sdk.Gateway, "usage", "num_search_queries", "20", "at least $0.003")]
     [InlineData(Sdk.Gateway, "usage", "prompt_tokens_details", """{"cached_tokens":100000}""", "$0.023")]
     [InlineData(Sdk.Anthropic, "usage", "iterations", """[{"type":"compaction"},{"type":"message"}]""", "at least $0.003")]
+    [InlineData(Sdk.Anthropic, "usage", "iterations", """[{"type":"compaction","input_tokens":100000,"output_tokens":700}]""", "$0.21")]
+    [InlineData(Sdk.Anthropic, "usage", "novel_requests", "1", "at least $0.003")]
+    [InlineData(Sdk.Gateway, "usage", "novel_tokens", "1", "at least $0.003")]
+    [InlineData(Sdk.Gateway, "usage", "queue_time", "0.2", "$0.003")]
     [InlineData(Sdk.Google, "usageMetadata", "promptTokensDetails", """[{"modality":"AUDIO","tokenCount":900}]""", "at least $0.003")]
     public async Task Follows_what_else_its_usage_reports(Sdk sdk, string usage, string member, string value, string expected)
     {
@@ -88,6 +92,69 @@ public sealed class The_cost_of_an_answer(Installation installation) : IClassFix
         );
 
         $"{await installation.CostAsync(provider.Chat(sdk), isStreamed: false, Sdks.FullPrice)}".ShouldBe(expected);
+    }
+
+    [Theory]
+    [InlineData(Sdk.OpenAIResponses, "output", """{"type":"novel_call","id":"n"}""")]
+    [InlineData(Sdk.OpenAIResponses, "output", """{"type":"file_search_call","id":"f","status":"completed","queries":[]}""")]
+    [InlineData(Sdk.Anthropic, "content", """{"type":"server_tool_use","id":"s","name":"advisor","input":{},"caller":{"type":"direct"}}""")]
+    public async Task Is_partial_after_an_item_without_a_price(Sdk sdk, string items, string item)
+    {
+        foreach (var isStreamed in Sdks.WholeAndStreamed)
+        {
+            await using var provider = Sdks.InTurn(
+                Plain with
+                {
+                    Edit = answer => answer[items]!.AsArray().Add(System.Text.Json.Nodes.JsonNode.Parse(item)),
+                }
+            );
+
+            $"{await installation.CostAsync(provider.Chat(sdk), isStreamed, Sdks.FullPrice)}".ShouldBe("at least $0.003");
+        }
+    }
+
+    [Fact]
+    public async Task Keeps_a_count_that_a_later_event_lowers()
+    {
+        const string Zeros =
+            """{"type":"message_delta","delta":{"stop_reason":"end_turn"},"usage":{"input_tokens":0,"output_tokens":100}}""";
+        await using var provider = Sdks.InTurn(Plain with { Rewrite = json => json.Contains("message_delta") ? Zeros : json });
+
+        (await installation.CostAsync(provider.Chat(Sdk.Anthropic), isStreamed: true, Sdks.FullPrice)).Tokens.ShouldBe(1_100);
+    }
+
+    [Theory]
+    [InlineData(Sdk.OpenAIChat)]
+    [InlineData(Sdk.Anthropic)]
+    public async Task Is_estimated_with_the_text_in_an_SDK_s_own_options(Sdk sdk)
+    {
+        await using var provider = Sdks.InTurn(Plain);
+        var text = new string('?', 200_000);
+        var options = new ChatOptions
+        {
+            MaxOutputTokens = 10,
+            RawRepresentationFactory = _ =>
+                sdk == Sdk.Anthropic
+                    ? new Anthropic.Models.Messages.MessageCreateParams
+                    {
+                        Model = "m",
+                        MaxTokens = 10,
+                        Messages = [],
+                        System = text,
+                    }
+                    : new global::OpenAI.Chat.ChatCompletionOptions
+                    {
+                        Tools = { global::OpenAI.Chat.ChatTool.CreateFunctionTool("f", text) },
+                    },
+        };
+        var job = installation.Host.Define(async context =>
+            (await context.Ask(provider.Chat(sdk), Shop.Prompt, options, Sdks.FullPrice)).Text
+        );
+        var plan = Plan.Named("strict").Budget(usd: 0.01m, whenUsedUp: BudgetMode.Fail, strict: true).Step("step", "agent", job);
+
+        var run = await installation.Host.EndAsync(await installation.Host.Runs.SubmitAsync(plan, cancellationToken: Ct));
+
+        (run.Reason, provider.Requests.Count).ShouldBe((ReasonCode.BudgetExceeded, 0));
     }
 
     [Fact]

@@ -37,7 +37,14 @@ internal sealed class EmbeddingsWire(WireFormat format, string path) : IWire
                 {
                     model = request.Model,
                     data = vectors.Select(
-                        (vector, index) => new { index, embedding = Convert.ToBase64String(MemoryMarshal.AsBytes(vector.AsSpan())) }
+                        (vector, index) =>
+                            new
+                            {
+                                index,
+                                embedding = request.Json.Text("encoding_format") == "float"
+                                    ? vector
+                                    : (object)Convert.ToBase64String(MemoryMarshal.AsBytes(vector.AsSpan())),
+                            }
                     ),
                     usage = new { prompt_tokens = tokens, total_tokens = tokens },
                 },

@@ -17,6 +17,9 @@ internal static class EventStream
     {
         var (format, token, words) = (request.Format, context.RequestAborted, 0);
         context.Response.ContentType = "text/event-stream";
+        // Kestrel closes the connection of a response that is too short, and unlike an abort, that loses no data.
+        context.Response.ContentLength = reply.Ending == StreamEnding.Cut ? int.MaxValue : null;
+        var hasTerminator = reply.Ending != StreamEnding.WithoutTerminator;
         foreach (
             var next in reply.FailsInsideSuccess ? [new(Errors.AsEvent(format, answer))] : StreamEvents.Of(request, answer, reply.Report)
         )
@@ -36,12 +39,16 @@ internal static class EventStream
             await WriteAsync(next.Data);
         }
 
-        if (format == WireFormat.OpenAIChat)
+        if (format == WireFormat.OpenAIChat && hasTerminator)
             await context.Response.WriteAsync("data: [DONE]\n\n", token);
+        if (reply.Ending == StreamEnding.KeptOpen)
+            await Task.Delay(Timeout.Infinite, token);
 
         async Task WriteAsync(object data)
         {
             var json = JsonSerializer.SerializeToNode(data)!;
+            if (!hasTerminator && json.Type() == "message_stop")
+                return;
             var name = format is WireFormat.OpenAIResponses or WireFormat.Anthropic ? $"event: {json.Type()}\n" : "";
             var text = reply.Rewrite(json.ToJsonString());
             await context.Response.WriteAsync(format == WireFormat.Ollama ? $"{text}\n" : $"{name}data: {text}\n\n", token);

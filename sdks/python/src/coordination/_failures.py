@@ -75,7 +75,7 @@ def call_facts(error: BaseException, kind: str, sent: list[str], *, records_erro
     """Return what else the gateway must know of a failed function: its other requests, and its exception."""
     # Without a connection, the failed request has sent nothing. A status without a request is from an unseen client.
     others = sent if kind == "connect" else sent[:-1] if kind == "status" and sent else None
-    is_own = not (isinstance(error, Failure) and number_of(error))
+    is_own = not (isinstance(error, Failure) and number_of(error)) or _thrown.PROVIDER in vars(error)
     return members(
         otherRequests=None if others is None else sorted(set(others)),
         thrown=_thrown.describe(error) if records_errors and is_own else None,

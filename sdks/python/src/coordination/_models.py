@@ -1,22 +1,34 @@
 """Lets a provider's own client send its requests to the gateway, which journals and forwards them."""
 
 import asyncio
+import inspect
 import json
+import math
+import re
 from collections import deque
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from functools import cache, partial
 from importlib import import_module
 from typing import Any, Literal, TypeAlias
 
-from ._json import JsonObject
+from . import _model_errors
+from ._json import JsonObject, milliseconds
 from ._scope import SCOPE, current_scope, mistake
 from ._tools import WRAPPED
 from .errors import Failure, InvalidRequest
 
 ModelClient: TypeAlias = Literal["openai", "anthropic", "langchain_openai"]
 
-_FORMATS = {"/chat/completions": "chat", "/responses": "responses", "/v1/messages": "messages"}
-_HEADERS = ("anthropic-beta", "anthropic-version", "openai-beta")
+_FORMATS = {
+    "/chat/completions": "chat",
+    "/responses": "responses",
+    "/v1/messages": "messages",
+    "/embeddings": "embeddings",
+    "/responses/input_tokens": "responsesTokens",
+    "/v1/messages/count_tokens": "messagesTokens",
+}
+_DEPLOYMENT = re.compile(r"/deployments/([^/]+)")
+"""Azure's client begins each path with it."""
 
 
 def client_options(backend: str, client: ModelClient | None) -> dict[str, Any]:
@@ -26,7 +38,7 @@ def client_options(backend: str, client: ModelClient | None) -> dict[str, Any]:
         raise ValueError(f"The client must be 'openai', 'anthropic' or 'langchain_openai', not {client!r}.")
     http = _http_library("anthropic" if client == "anthropic" else "openai")
     options = {"api_key": "unused", "base_url": "http://gateway.invalid", "max_retries": 0, "timeout": None}
-    asynchronous = http.AsyncClient(transport=_Transport(backend, http), trust_env=False)
+    asynchronous = http.AsyncClient(transport=_Transport(backend, http), timeout=None, trust_env=False)
     if client == "langchain_openai":
         blocking = http.Client(transport=http.MockTransport(partial(_refuse_blocking, http)), trust_env=False)
         return options | {"http_async_client": asynchronous, "http_client": blocking}
@@ -48,14 +60,50 @@ def _refuse_blocking(http: Any, request: object) -> Any:
 class _Call:
     """One request to the gateway, with the parts of its answer that the client has not read."""
 
-    def __init__(self, request: JsonObject) -> None:
-        self._parts: deque[str] = deque()
+    def __init__(self, request: JsonObject, translate: Callable[[Failure], Failure]) -> None:
+        self._translate = translate
+        self._parts: deque[JsonObject] = deque()
         self._changed = asyncio.Event()
         self._pending = current_scope().open("model", request, on_part=self._add)
         self._pending.future.add_done_callback(lambda _: self._changed.set())
 
-    async def begin(self) -> None:
-        """Wait for a part or for the end. A call that has failed without a part raises its failure."""
+    async def begin(self) -> dict[str, str]:
+        """Wait for the response, and return its headers."""
+        try:
+            return _model_errors.id_headers((await self._arrival()).get("requestId"))
+        except Failure as failure:
+            if _model_errors.is_in_stream(failure):
+                return {}
+            raise
+
+    async def __aiter__(self) -> AsyncIterator[bytes]:
+        try:
+            while "text" in (arrived := await self._arrival()):
+                yield self._parts.popleft()["text"].encode()
+        except Failure as failure:
+            raise self._translate(failure) from None
+        yield arrived["body"].encode()
+
+    async def aclose(self) -> None:
+        """An agent that leaves a stream early acts on a part of the answer, so a replay must find that part."""
+        pending, task = self._pending, asyncio.current_task()
+        # The garbage collector closes a stream at any time and in any task, also in one of another step.
+        if pending.future.done() or SCOPE.get() is not pending.scope or task is None:
+            return
+        if task.cancelling():
+            pending.cancel()
+        elif not inspect.iscoroutine(task.get_coro()):
+            await pending.result()
+        else:
+            pending.scope.notify("close", target=pending.id)
+            try:
+                await pending.result()
+            except asyncio.CancelledError:
+                if task.cancelling() or not pending.scope.has_new_defaults:
+                    raise
+
+    async def _arrival(self) -> JsonObject:
+        """Wait for a part or for the end. A call that has failed raises its failure after its last part."""
         try:
             while not self._parts and not self._pending.future.done():
                 self._changed.clear()
@@ -63,30 +111,35 @@ class _Call:
         except asyncio.CancelledError:
             self._pending.cancel()
             raise
-        if not self._parts:
-            self._pending.future.result()
-
-    async def __aiter__(self) -> AsyncIterator[bytes]:
-        await self.begin()
-        while self._parts:
-            yield self._parts.popleft().encode()
-            await self.begin()
-        yield self._pending.future.result()["body"].encode()
-
-    async def aclose(self) -> None:
-        """An agent that leaves a stream early acts on a part of the answer, so a replay must find that answer."""
-        future, task = self._pending.future, asyncio.current_task()
-        # The garbage collector closes a stream in any task, also in one of another step.
-        if not future.done() and SCOPE.get() is self._pending.scope:
-            if task and task.cancelling():
-                self._pending.cancel()
-            else:
-                await self._pending.result()
+        arrived: JsonObject = self._parts[0] if self._parts else self._pending.future.result()
+        return arrived
 
     def _add(self, part: JsonObject) -> None:
         self._pending.scope.streams.add(self._pending.id)
-        self._parts.append(part["text"])
+        self._parts.append(part)
         self._changed.set()
+
+
+async def _describe(request: Any) -> JsonObject:
+    """Report the whole request. The gateway decides which options may reach the provider."""
+    path = request.url.path
+    deployment = _DEPLOYMENT.match(path)
+    wire_format = _FORMATS.get(path[deployment.end() :] if deployment else path)
+    if wire_format is None or request.method != "POST":
+        raise InvalidRequest(
+            f"The gateway does not serve {request.method} {path}. Keep the `base_url` of `ctx.model`, "
+            "or make that call in `ctx.read`, with a client and a key of your own."
+        )
+    timeout = request.extensions.get("timeout", {}).get("read")
+    return {
+        "format": wire_format,
+        "body": (await request.aread()).decode(),
+        "headers": dict(request.headers),
+        "query": request.url.query.decode() or None,
+        "deployment": deployment and deployment[1],
+        "timeoutMs": None if timeout in (None, math.inf) else milliseconds(timeout),
+        "wrappedTools": sorted(WRAPPED) or None,
+    }
 
 
 class _Transport:
@@ -98,21 +151,16 @@ class _Transport:
 
     async def handle_async_request(self, request: Any) -> Any:
         call_type, failed_type = _types_for(self._http)
+        package = "anthropic" if request.url.path.startswith("/v1/messages") else "openai"
+        translate = partial(_model_errors.of_client, package=package, http=self._http, request=request)
         try:
-            if (wire_format := _FORMATS.get(request.url.path)) is None or request.method != "POST":
-                raise InvalidRequest(
-                    f"The gateway does not serve {request.method} {request.url.path}. "
-                    "Make that call in `ctx.read`, with a client and a key of your own."
-                )
-            body = (await request.aread()).decode()
-            headers = {name: request.headers[name] for name in _HEADERS if name in request.headers}
-            wire = {"backend": self._backend, "format": wire_format, "body": body, "headers": headers}
-            call = call_type(wire | {"wrappedTools": sorted(WRAPPED) or None})
-            await call.begin()
+            wire = await _describe(request)
+            call = call_type(wire | {"backend": self._backend}, translate)
+            headers = await call.begin()
         except Failure as failure:
-            return failed_type(failure)
-        media_type = "text/event-stream" if json.loads(body).get("stream") else "application/json"
-        return self._http.Response(200, headers={"content-type": media_type}, stream=call)
+            return failed_type(translate(failure))
+        media_type = "text/event-stream" if json.loads(wire["body"]).get("stream") else "application/json"
+        return self._http.Response(200, headers=headers | {"content-type": media_type}, stream=call)
 
     async def aclose(self) -> None:
         pass

@@ -20,6 +20,9 @@ _OF_CLIENTS = re.compile(
 )
 """The attributes in which clients keep their requests, with the credentials."""
 
+PROVIDER = "_provider"
+"""The attribute of a model call's failure that has the provider's response."""
+
 
 class Restored:
     """A base of every exception that was made from a record."""
@@ -69,6 +72,9 @@ def restore(thrown: JsonObject, failure: EffectFailure) -> EffectFailure:
     Raises:
         Unrecordable: The program has the original's class, and no instance can be made, so a handler would be missed.
     """
+    if "provider" in thrown:
+        vars(failure)[PROVIDER] = thrown["provider"]
+        return failure
     loaded = [kind for kind in _values.subclasses(Exception) if not issubclass(kind, Restored)]
     for name in thrown.get("classes", ()):
         # A function that defines a class makes a new one in every execution, and any of them may be the current one.

@@ -1,7 +1,7 @@
 """Tests agents on the real engine, with a temporary database, scripted models and a clock that skips."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from types import TracebackType
 from typing import Any, Generic, Self, TypeVar, overload
 
@@ -13,7 +13,18 @@ from .agents import Agent
 from .contracts import Contract, In, Out
 from .errors import CoordinationError
 
-__all__ = ["Question", "Reply", "Run", "RunFailed", "TestHost", "TestHostError", "ToolCall"]
+__all__ = [
+    "Embeddings",
+    "ProviderError",
+    "Question",
+    "Reply",
+    "Run",
+    "RunFailed",
+    "TestHost",
+    "TestHostError",
+    "TokenCount",
+    "ToolCall",
+]
 
 T = TypeVar("T")
 
@@ -29,7 +40,30 @@ class ToolCall:
     arguments: Mapping[str, Any] = field(default_factory=dict)
 
 
-Reply = str | ToolCall | Sequence[str | ToolCall]
+@dataclass(frozen=True)
+class Embeddings:
+    """A scripted model's vectors, one for each input."""
+
+    embeddings: Sequence[Sequence[float]]
+
+
+@dataclass(frozen=True)
+class TokenCount:
+    """A scripted provider's count of a prompt's tokens."""
+
+    tokens: int
+
+
+@dataclass(frozen=True)
+class ProviderError:
+    """A scripted provider's HTTP error. A retry takes the next reply."""
+
+    status: int
+    code: str | None = None
+    message: str | None = None
+
+
+Reply = str | ToolCall | Sequence[str | ToolCall] | Embeddings | TokenCount | ProviderError
 """One reply of a scripted model."""
 
 
@@ -192,10 +226,13 @@ class TestHost:
 def _script(replies: Sequence[Reply]) -> list[dict[str, Any]]:
     if isinstance(replies, str):
         raise TypeError("A model's script is a list of replies, not a string.")
-    return [_reply([reply] if isinstance(reply, str | ToolCall) else reply) for reply in replies]
+    return [_reply(reply) for reply in replies]
 
 
-def _reply(parts: Sequence[str | ToolCall]) -> dict[str, Any]:
+def _reply(reply: Reply) -> dict[str, Any]:
+    if isinstance(reply, Embeddings | TokenCount | ProviderError):
+        return asdict(reply)
+    parts = [reply] if isinstance(reply, str | ToolCall) else reply
     texts = [part for part in parts if isinstance(part, str)]
     calls = [
         {"name": part.name, "arguments": dump(dict(part.arguments))} for part in parts if isinstance(part, ToolCall)

@@ -136,7 +136,8 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         var again =
             status is EffectStatus.Retryable or EffectStatus.NotDone
             || (status == EffectStatus.Unknown && EffectRules.MayRepeat(intent.Tool, verdict.Code, state.Failures + 1));
-        var isRecorded = status == EffectStatus.Failed && intent.Model is null && journal.Defaults.RecordsErrors;
+        var isRecorded =
+            status == EffectStatus.Failed && (intent.Model is null || scope.ForeignError is not null) && journal.Defaults.RecordsErrors;
         await RecordAsync(
             call,
             WithCost(journal.Outcome(intent, status, verdict), intent, scope, isFree) with
@@ -200,7 +201,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
     private static bool YieldsToFallback(CallVerdict verdict, bool isExcused) =>
         verdict.Retryable
             ? !isExcused || verdict.Code != ReasonCode.RateLimited || verdict.RetryAfter > BackendRules.ShortPause
-            : ProviderErrors.IsExhaustedQuota(ProviderErrors.CodeIn(verdict.Detail));
+            : verdict.AllowsFallback || ProviderErrors.IsExhaustedQuota(ProviderErrors.CodeIn(verdict.Detail));
 
     /// <summary>Returns the local token that interrupted the call. The attempt's timeout does not count: it means that the target was too slow.</summary>
     private CancellationToken? InterruptedBy(EffectIntent intent, CancellationToken stop) =>

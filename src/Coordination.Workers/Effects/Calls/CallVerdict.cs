@@ -17,6 +17,9 @@ internal readonly record struct CallVerdict(bool Certain, bool Retryable, string
     /// <summary>The class and the message of an exception that the library cannot classify; null for any other.</summary>
     public string? Text { get; init; }
 
+    /// <summary>Whether another provider may succeed, although this one has forbidden a retry.</summary>
+    public bool AllowsFallback { get; init; }
+
     public static CallVerdict Unexplained(string type, string message) =>
         new(Certain: false, Retryable: false, ReasonCode.NonRetryable, $"{type} in the call.") { Text = $"{type}: {message}" };
 }
@@ -134,11 +137,22 @@ internal static class CallErrors
         };
 
     /// <summary>Classifies the failure of a model's call, for which "not done" means that it is not billed.</summary>
-    public static CallVerdict Read(ProviderFailure failure, TimeSpan? retryAfter) =>
-        Status(failure.Status, retryAfter ?? failure.RetryAfter, isKeyed: false, failure.Code) with
+    public static CallVerdict Read(ProviderFailure failure, TimeSpan? retryAfter, bool? shouldRetry = null)
+    {
+        retryAfter ??= failure.RetryAfter;
+        var verdict = Status(failure.Status, retryAfter, isKeyed: false, failure.Code) with { Certain = !failure.MayBeBilled };
+        return (shouldRetry, verdict.Retryable) switch
         {
-            Certain = !failure.MayBeBilled,
+            (true, false) when !ProviderErrors.IsExhaustedQuota(failure.Code) => verdict with
+            {
+                Retryable = true,
+                Code = ReasonCode.Degraded,
+                RetryAfter = retryAfter,
+            },
+            (false, true) => verdict with { Retryable = false, RetryAfter = null, AllowsFallback = true },
+            _ => verdict,
         };
+    }
 
     /// <summary>Returns the agent's reason code if the contracts define it, and otherwise the fallback.</summary>
     private static string Known(string? code, string otherwise) => code is not null && ReasonCode.All.Contains(code) ? code : otherwise;

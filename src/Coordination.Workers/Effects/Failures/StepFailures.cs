@@ -99,7 +99,8 @@ internal sealed class StepFailures(StepJournal journal)
 
         var code = EffectRules.CodeOf(known);
         var error = known.Status == EffectStatus.Failed && journal.Defaults.RecordsErrors ? RecordedError.Read(known.Result) : null;
-        return times < 2 || (CatchingHandles && intent.Ordinal > 0)
+        // A model's client may retry by itself, and must get the provider's error each time.
+        return times < 2 || (CatchingHandles && intent.Ordinal > 0) || (intent.Model is not null && error is not null)
             ? Of(intent, code, retryable: false, detail: known.Detail, error: error)
             : Of(
                 intent,

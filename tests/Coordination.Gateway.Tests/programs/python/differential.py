@@ -201,7 +201,13 @@ class Outcome(BaseModel):
 
 
 TARGETS: dict[str, Target] = collections.defaultdict(Target)
-NAMES = {"functools": functools, "logging": logging, "EffectFailure": EffectFailure, "SecretStr": SecretStr, "ValidationError": ValidationError}
+NAMES = {
+    "functools": functools,
+    "logging": logging,
+    "EffectFailure": EffectFailure,
+    "SecretStr": SecretStr,
+    "ValidationError": ValidationError,
+}
 
 
 @agent("differential.v1")

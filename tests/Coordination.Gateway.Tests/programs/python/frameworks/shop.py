@@ -23,4 +23,7 @@ async def refund(order: int, cents: int, idempotency_key: str) -> dict[str, Any]
 
 def tools(ctx: Context, own_look_up: Any) -> list[Any]:
     """Each framework's lookup also takes an argument that the framework injects."""
-    return [ctx.tool(own_look_up, "pure"), ctx.tool(refund, "keyed", scope=["order"], approval=lambda cents: cents > 500)]
+    return [
+        ctx.tool(own_look_up, "pure"),
+        ctx.tool(refund, "keyed", scope=["order"], approval=lambda cents: cents > 500),
+    ]
