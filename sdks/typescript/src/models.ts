@@ -1,7 +1,8 @@
 // Lets a provider's own client send its requests to the gateway, which journals and forwards them.
 
 import { AsyncResource } from 'node:async_hooks'
-import { InvalidRequest } from './errors.ts'
+import { InvalidRequest, Suspended } from './errors.ts'
+import { Aborted } from './failures.ts'
 import type { JsonObject } from './json.ts'
 import { idHeaders, responseFor } from './model-errors.ts'
 import type { StartMessage } from './protocol.ts'
@@ -45,7 +46,8 @@ export function modelOptions(start: StartMessage | undefined, backend: string): 
         const request = requestOf(input, init)
         const wrapped = wrappedTools.size > 0 ? { wrappedTools: [...wrappedTools] } : {}
         const call = new Call(currentScope(start), { backend, ...request, ...wrapped }, init.signal)
-        return await ((JSON.parse(request.body) as JsonObject).stream ? call.streamed() : call.whole())
+        const isStreamed = (JSON.parse(request.body) as JsonObject).stream
+        return await (isStreamed ? call.streamed('x-stainless-lang' in request.headers) : call.whole())
       } catch (error) {
         if (init.signal?.aborted) throw error
         return responseFor(error, new Headers(init.headers), activeScope()?.signal)
@@ -106,7 +108,7 @@ class Call {
     return new Response((await this.#pending.result).body, { headers: this.#headers('application/json') })
   }
 
-  async streamed(): Promise<Response> {
+  async streamed(isProviderClient: boolean): Promise<Response> {
     await this.#arrival()
     let unread = ''
     let isLast = false
@@ -124,8 +126,13 @@ class Call {
       stream.enqueue(Buffer.from(chunk))
       if (isLast && unread === '') stream.close()
     }
+    // The providers' clients take any AbortError for their caller's own, and would end half a stream as if it were complete.
+    const pullOrFail = (stream: ReadableStreamDefaultController<Uint8Array>) =>
+      pull(stream).catch((error: unknown) => {
+        throw isProviderClient && !this.#signal?.aborted ? renamedAbort(error) : error
+      })
     // A framework runs tools in the async context of the stream, which must not depend on the number of parts.
-    const body = new ReadableStream({ pull: AsyncResource.bind(pull), cancel: () => this.#close() }, { highWaterMark: 0 })
+    const body = new ReadableStream({ pull: AsyncResource.bind(pullOrFail), cancel: () => this.#close() }, { highWaterMark: 0 })
     return new Response(body, { headers: this.#headers('text/event-stream') })
   }
 
@@ -152,6 +159,11 @@ class Call {
     this.#wake?.()
     this.#wake = undefined
   }
+}
+
+function renamedAbort(error: unknown): unknown {
+  if (error instanceof Suspended) return Object.assign(new Suspended(error.message), { name: 'Suspended' })
+  return error instanceof Aborted ? Object.assign(new Aborted(error.message), { name: 'Aborted' }) : error
 }
 
 function ignore(): void {}

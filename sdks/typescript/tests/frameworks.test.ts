@@ -3,6 +3,7 @@
 import { once } from 'node:events'
 import { createOpenAI } from '@ai-sdk/openai'
 import { tool as frameworkTool, ToolLoopAgent } from 'ai'
+import OpenAI from 'openai'
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { agent, type AgentOptions, currentContext, model, Suspended, tool } from '../src/index.ts'
@@ -81,4 +82,23 @@ test('a suspension can be told from an error', async () => {
   gateway.send({ type: 'end', scope: 1, reason: 'suspended' })
 
   expect(await caught.promise).toBeInstanceOf(Suspended)
+})
+
+test.for(['suspended', 'cancelled'])('half a stream of a %s step does not end as if it were complete', async reason => {
+  const [requested, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()]
+  const gateway = await gatewayFor(async ctx => {
+    const stream = await new OpenAI(ctx.model('local')).chat.completions.create({ model: 'm', messages: [], stream: true })
+    try {
+      for await (const _ of stream) requested.resolve()
+      ended.resolve('complete')
+    } catch (error) {
+      ended.resolve(error instanceof Suspended ? 'suspended' : 'cancelled')
+    }
+  })
+  await gateway.start()
+  gateway.send({ type: 'part', scope: 1, request: 1, text: 'data: {"choices":[{"delta":{"content":"Half"}}]}\n\n' })
+  await requested.promise
+  gateway.send({ type: 'end', scope: 1, reason })
+
+  expect(await ended.promise).toBe(reason)
 })

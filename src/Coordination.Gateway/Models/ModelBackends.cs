@@ -46,16 +46,19 @@ internal sealed class ModelBackends : IDisposable
         new(Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().ToDictionary(one => $"{one.Key}", one => $"{one.Value}"));
 
     /// <summary>Returns the chain of models that sends this one request. It passes the options that cannot arrive to <paramref name="refuse"/>.</summary>
-    /// <exception cref="PermanentFailure">The gateway has no such backend.</exception>
-    public IChatClient ClientFor(string name, WireCall call, Action<string> refuse)
+    /// <exception cref="PermanentFailure">The gateway has no such backend, and the defaults do not record that as the call's failure.</exception>
+    public IChatClient ClientFor(string name, WireCall call, ReleaseDefaults defaults, Action<string> refuse)
     {
         if (!backends.TryGetValue(name, out var backend))
         {
-            var shown = Text.Bounded(name, 100);
-            throw new PermanentFailure(
-                $"The gateway has no model backend '{shown}'{Nearest.Hint(shown, [.. Names])}. "
-                    + $"Set {Variable(shown, "URL")} and {Variable(shown, "KEY")} for the gateway."
-            );
+            // A replay sends no request, so it has the recorded outcome whichever backends the gateway has today.
+            var refused = call with
+            {
+                CheckOptions = () => throw Unknown(name),
+            };
+            return defaults.HonorsClientOptions
+                ? Checked(new WireChatClient(http, new ModelServer(name, new Uri("http://gateway.invalid")), refused, model: null), call)
+                : throw Unknown(name);
         }
 
         (string Backend, string? Model)[] chain =
@@ -69,7 +72,7 @@ internal sealed class ModelBackends : IDisposable
         var client = chain
             .Select(one => new WireChatClient(http, backends[one.Backend], call, one.Model).AtBackend(one.Backend, price))
             .Aggregate((first, next) => first.Or(next));
-        return call.Schema is null ? client : new CheckedChatClient(client, StructuredAnswers.RecordedProblem) { StreamsLive = true };
+        return Checked(client, call);
 
         // The fallbacks count at once, so that a missing setting does not first show during an outage.
         void CheckOptions()
@@ -89,4 +92,16 @@ internal sealed class ModelBackends : IDisposable
     }
 
     public void Dispose() => http.Dispose();
+
+    private static IChatClient Checked(IChatClient client, WireCall call) =>
+        call.Schema is null ? client : new CheckedChatClient(client, StructuredAnswers.RecordedProblem) { StreamsLive = true };
+
+    private PermanentFailure Unknown(string name)
+    {
+        var shown = Text.Bounded(name, 100);
+        return new PermanentFailure(
+            $"The gateway has no model backend '{shown}'{Nearest.Hint(shown, [.. Names])}. "
+                + $"Set {Variable(shown, "URL")} and {Variable(shown, "KEY")} for the gateway."
+        );
+    }
 }

@@ -78,7 +78,9 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
             Schema = session.Defaults.RepairsStructuredOutput ? wire.AnswerSchema : null,
             Seen = session.Defaults.HonorsClientOptions ? relay.Seen : null,
         };
-        using var model = request.Context.Model(backends.ClientFor(json.Text("backend"), call, refusal => Refuse(session, refusal)));
+        using var model = request.Context.Model(
+            backends.ClientFor(json.Text("backend"), call, session.Defaults, refusal => Refuse(session, refusal))
+        );
         List<AIContent> contents = [];
         RecordedBody body;
         if (wire.IsStreamed)

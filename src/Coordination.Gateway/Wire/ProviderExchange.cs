@@ -18,6 +18,8 @@ internal sealed class ProviderExchange(ModelServer server, ClientOptions options
 
     /// <summary>With its escapes, the text must fit into a <see cref="RecordedError"/>.</summary>
     private const int MaxErrorCharacters = 5_000;
+    private const int MaxErrorString = 700;
+    private const int MaxErrorItems = 3;
 
     /// <summary>Shorter values of headers, such as a region, are no secrets, and redacting them would garble a message.</summary>
     private const int MinSecret = 8;
@@ -102,7 +104,7 @@ internal sealed class ProviderExchange(ModelServer server, ClientOptions options
     /// <summary>Notes an error's body or event, and returns it without secrets.</summary>
     public string NoteError(string text)
     {
-        var body = Redact(text);
+        var body = Shortened(Redact(text));
         body = BadCharacters.Replace(body[..Math.Min(body.Length, MaxErrorCharacters)]);
         Note(
             new
@@ -123,6 +125,22 @@ internal sealed class ProviderExchange(ModelServer server, ClientOptions options
         response?.Dispose();
         silence.Dispose();
     }
+
+    /// <summary>Cuts the strings of a long error instead of its JSON, so that the client still finds its code.</summary>
+    private static string Shortened(string body) =>
+        body.Length > MaxErrorCharacters && UntrustedJson.Parse(Encoding.UTF8.GetBytes(body)) is { } json
+            ? JsonSerializer.Serialize(WithShortStrings(json))
+            : body;
+
+    private static object WithShortStrings(JsonElement json) =>
+        json.ValueKind switch
+        {
+            JsonValueKind.Object => json.AsMembers()
+                .DistinctBy(member => member.Name)
+                .ToDictionary(member => member.Name, member => WithShortStrings(member.Value)),
+            JsonValueKind.Array => json.AsItems().Take(MaxErrorItems).Select(WithShortStrings).ToList(),
+            _ => json.AsString() is { } text ? Text.Bounded(text, MaxErrorString) : json,
+        };
 
     private static bool IsBreak(Exception error) => error is IOException or HttpRequestException or OperationCanceledException;
 

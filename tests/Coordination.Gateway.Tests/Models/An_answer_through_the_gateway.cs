@@ -74,6 +74,30 @@ public sealed class An_answer_through_the_gateway(ModelHosts hosts)
     }
 
     [Fact]
+    public async Task That_is_a_long_error_keeps_its_members()
+    {
+        var refusal = Reply.Error(ProviderError.ContextTooLong) with
+        {
+            Rewrite = json => json.Replace("\"message\":\"", $"\"message\":\"{new string('x', 9_000)}"),
+        };
+
+        var outcome = await (await hosts.OfAsync("python")).CallAsync(new("chat"), refusal);
+
+        outcome.Error.ShouldNotBeNull().ShouldContain("'code': 'context_length_exceeded'");
+    }
+
+    [Fact]
+    public async Task Of_an_unknown_backend_is_a_recorded_failure()
+    {
+        var host = await hosts.OfAsync("python");
+
+        var (run, _) = await host.CallAsync(new("chat") { Backend = "opne" }, Good);
+
+        run.Detail.ShouldNotBeNull().ShouldContain("no model backend 'opne'");
+        (await host.TranscriptAsync(run.RunId)).ShouldNotBeEmpty();
+    }
+
+    [Fact]
     public async Task That_is_an_error_is_not_requested_again_by_the_AI_SDK_s_retries()
     {
         var call = new ClientCall("chat")

@@ -152,7 +152,7 @@ public sealed class A_gatherer
     {
         var groups = new List<int[]>();
         var gatherer = Recording(groups);
-        var burst = new Burst([gatherer], TimeProvider.System);
+        var burst = new Burst([gatherer], new FakeTimeProvider());
 
         burst.Run([1, 2, 3], gatherer.Add);
 
