@@ -120,6 +120,7 @@ internal sealed partial class EffectSession
         await ledger.ResumeAsync(cancellationToken);
         Failures.Restore(Resumed, Find);
         StartHistory();
+        journal.Shown = new ShownValues(journal, Resumed);
         ledger.NoteCleanUpOfEarlierEffects();
     }
 
@@ -127,6 +128,8 @@ internal sealed partial class EffectSession
     public async Task EndAsync()
     {
         await underWay.DrainAsync();
+        // An attempt can be abandoned before its journal has been read.
+        journal.Shown?.End();
         await FlushAsync();
     }
 

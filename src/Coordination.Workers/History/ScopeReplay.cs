@@ -37,6 +37,9 @@ internal class ScopeReplay
     /// <summary>Whether the history is used up, so that live calls may start.</summary>
     public bool IsOver { get; private set; }
 
+    /// <summary>Whether the code has come to the end of the history. <see cref="IsOver"/> follows when it next waits.</summary>
+    public bool HasCaughtUp => IsOver || (undelivered.Count == 0 && expected.Count == 0);
+
     /// <summary>How long the unrecorded work took that the replay may be repeating.</summary>
     public TimeSpan Lag =>
         TimeSpan.FromMilliseconds(
@@ -142,6 +145,7 @@ internal class ScopeReplay
             Append(new Completion(checkpoint.Number));
         }
 
+        step.Delivered?.Invoke(checkpoint);
         return skipped;
     }
 
@@ -213,7 +217,7 @@ internal class ScopeReplay
     /// <summary>Ends the replay if the history is used up.</summary>
     public bool TryEnd()
     {
-        if (!IsOver && undelivered.Count == 0 && expected.Count == 0)
+        if (!IsOver && HasCaughtUp)
         {
             IsOver = true;
             step.Unstored.AddRange(staged);

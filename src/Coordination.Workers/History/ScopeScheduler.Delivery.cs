@@ -325,6 +325,7 @@ internal sealed partial class ScopeScheduler
 
         deliveredAt[call.Request.Number] = Step.Elapsed - stalled.Total;
         (call.Entry.DeliveredAfter, call.DeliveredAt) = (Step.History.LastNumber, Step.Reached);
+        Step.Delivered?.Invoke(call.Entry);
         open.Remove(call);
         var edits = call.Request.Key is { } key && Step.EarlierEdits.Remove(key, out var earlier) ? earlier : null;
         return () =>

@@ -9,7 +9,7 @@ using static Coordination.Host.Tests.Feed.Watching;
 namespace Coordination.Host.Tests.Feed;
 
 /// <summary>What a live feed does on both databases.</summary>
-public abstract class FeedContract(FeedInstallation site)
+public abstract partial class FeedContract(FeedInstallation site)
 {
     private protected static CancellationToken Cancel => TestContext.Current.CancellationToken;
 

@@ -19,7 +19,7 @@ internal static class Features
         ["dead-letters"] = "*dead_letter* own_submission_letter",
         ["effects"] = "effect* decision_use *retry_budget coord_v1_effects coord_v1_journal",
         ["erasure"] = "*erasure*",
-        ["feed"] = "feed_*",
+        ["feed"] = "feed_* run_state",
         ["locks"] = "lock_* fencing_token shared_record record_check record_put record_read coord_v1_locks coord_v1_records",
         ["mailbox"] = "run_message message_*",
         ["messaging"] = "*inbox* outbox redelivery coord_v1_outbox coord_v1_timers",

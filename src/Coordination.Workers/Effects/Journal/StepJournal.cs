@@ -21,6 +21,9 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
     /// <inheritdoc cref="Scheduler"/>
     public ReplayPolicy Policy { get; private set; } = null!;
 
+    /// <inheritdoc cref="Scheduler"/>
+    public ShownValues Shown { get; set; } = null!;
+
     /// <summary>The defaults under which the step began. <see cref="EffectLedger"/> sets them when it has read the journal.</summary>
     public ReleaseDefaults Defaults { get; set; } = settings.DefaultsOfNewStep;
 
@@ -91,7 +94,10 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
         await WriteAsync([], change: null);
     }
 
-    private async Task<AppendResult> WriteAsync(JournalRecord[] records, EffectChange? change)
+    private Task<AppendResult> WriteAsync(JournalRecord[] records, EffectChange? change) =>
+        Shown is null ? CommitAsync(records, change) : Shown.CommitWithAsync(shown => CommitAsync([.. shown, .. records], change));
+
+    private async Task<AppendResult> CommitAsync(JournalRecord[] records, EffectChange? change)
     {
         var (before, written) = Take();
         var result = AppendResult.Changed;
