@@ -310,6 +310,10 @@ check_python() (
     step template-format "$python" -m ruff format --check --no-cache --config pyproject.toml "$templates/python"
     step template-lint "$python" -m ruff check --no-cache --config pyproject.toml "$templates/python"
     step template-types env MYPYPATH=src "$python" -m mypy "$templates/python"
+    local more=(../../samples/Trip ../../tests/Coordination.Gateway.Tests/programs/python/parity)
+    step trip-format "$python" -m ruff format --check --no-cache --config pyproject.toml "${more[@]}"
+    step trip-lint "$python" -m ruff check --no-cache --config pyproject.toml --extend-ignore D1 "${more[@]}"
+    step trip-types env MYPYPATH=src "$python" -m mypy ../../samples/Trip
     # The programs of releases are never edited, so only their types are checked.
     for program in ../../tests/Coordination.Compatibility.Tests/Programs/*/python; do
         step released-python-types env MYPYPATH=src "$python" -m mypy "$program"

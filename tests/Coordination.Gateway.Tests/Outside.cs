@@ -19,6 +19,15 @@ internal sealed class Outside : IDisposable
 
     public int Port => ((IPEndPoint)listener.LocalEndpoint).Port;
 
+    /// <summary>Calls the systems as a program does.</summary>
+    public static async Task<string?> CallAsync(int port, params string[] request)
+    {
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, port);
+        await client.GetStream().WriteAsync((byte[])[.. JsonSerializer.SerializeToUtf8Bytes(request), (byte)'\n']);
+        return await JsonSerializer.DeserializeAsync<string>(client.GetStream());
+    }
+
     public void Dispose() => listener.Dispose();
 
     /// <summary>Fails when the listener is disposed.</summary>

@@ -16,7 +16,7 @@ internal sealed record Sdk(string Name, string[] Interpreter, string[] Agents, s
         new("typescript", TypeScript("interpreter.ts"), TypeScript("agents.ts"), TypeScript("models.ts"), TypeScript("differential.ts")),
     ];
 
-    /// <summary>For each agent framework, the command that serves <c>clerk.v1</c>.</summary>
+    /// <summary>For each agent framework, the command that serves <c>clerk.v1</c> and <c>mailer.v1</c>.</summary>
     public static Dictionary<string, string[]> Frameworks { get; } =
         new()
         {

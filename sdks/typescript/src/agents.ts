@@ -1,13 +1,18 @@
 import { Context } from './context.ts'
 import type { Contract } from './contracts.ts'
-import { milliseconds, requireKnown, type EffectClass, type PastEffect } from './effects.ts'
+import { milliseconds, requireKnown, type EffectCall, type EffectClass, type PastEffect } from './effects.ts'
 import { PermanentFailure } from './errors.ts'
 import { InvalidInput } from './failures.ts'
 import { INEXACT, type JsonObject } from './json.ts'
-import type { StartMessage } from './protocol.ts'
+import type { CallMessage, StartMessage } from './protocol.ts'
 import { parseOutput, parseRecorded } from './recorded.ts'
 import { jsonSchemaOf, parse, SchemaError, type Schema } from './schema.ts'
+import { currentScope } from './scope.ts'
+import type { Calls } from './settings.ts'
 import { restore } from './values.ts'
+
+/** The class of the call that undoes an effect, and its function. Only an idempotent one is called for an effect that is still in doubt. */
+export type Undo = readonly ['idempotent' | 'keyed' | 'irreversible', (effect: PastEffect, call: EffectCall) => unknown]
 
 /** An option without a comment means the same as the .NET option of that name. */
 export interface AgentOptions<In = unknown, Out = unknown, Given = In, Returned = Out> {
@@ -15,7 +20,9 @@ export interface AgentOptions<In = unknown, Out = unknown, Given = In, Returned 
   input?: Schema<In, Given>
   /** Validates the output, and gives it its type. */
   output?: Schema<Out, Returned>
-  /** Undoes a completed step when its run fails. It runs only for a plan's step that has a compensation, never for `ctx.child`. */
+  /** How to undo the effects of each name. If the step does not complete, or is compensated, the engine undoes them in reverse order. */
+  undo?: Readonly<Record<string, Undo>>
+  /** Undoes a completed step: a child run that was called with `compensate`, or a plan's step that has a compensation. */
   compensate?: (input: NoInfer<In>, output: NoInfer<Out>, ctx: Context) => unknown
   /** Undoes the effects of a step that has not completed. */
   cleanUp?: (input: NoInfer<In>, effects: PastEffect[], ctx: Context) => unknown
@@ -30,9 +37,12 @@ export interface AgentOptions<In = unknown, Out = unknown, Given = In, Returned 
   contact?: string
   purpose?: string
   tools?: Readonly<Record<string, EffectClass>>
+  calls?: Calls
+  /** The pinned MCP servers that the agent calls. */
+  mcp?: readonly string[]
 }
 
-const SETTINGS = [
+export const SETTINGS = [
   'concurrency',
   'definition',
   'continuesFrom',
@@ -44,6 +54,8 @@ const SETTINGS = [
   'contact',
   'purpose',
   'tools',
+  'calls',
+  'mcp',
 ]
 
 /** A function that executes the steps of one contract. `agent` makes it. */
@@ -68,20 +80,30 @@ export function agent<In = unknown, Returned = unknown, Out = Returned, Given = 
   options: AgentOptions<In, Out, Given, Returned>,
   execute: (input: In, ctx: Context) => Returned | Promise<Returned>,
 ): Agent<In, Out, Given> {
-  const given = typeof contract === 'string' ? { name: contract } : contract
+  const given: Contract<In, Out, Given> = typeof contract === 'string' ? { name: contract } : contract
   if (!given?.name || typeof execute !== 'function')
     throw new TypeError("Write agent('NAME.v1', { input, output }, async (input, ctx) => ...).")
   const { name } = given
-  requireKnown(`The agent ${name}`, options, ['input', 'output', 'compensate', 'cleanUp', ...SETTINGS])
-  const { input = given.input, output = given.output, compensate, cleanUp, ...settings } = options
+  requireKnown(`The agent ${name}`, options, ['input', 'output', 'undo', 'compensate', 'cleanUp', ...SETTINGS])
+  const { input = given.input, output = given.output, undo, compensate, cleanUp, ...settings } = options
+  if (undo && (compensate || cleanUp)) throw new TypeError(`The undo of ${name} is its compensation and its clean-up. Remove those two.`)
+  if (Object.values(undo ?? {}).some(entry => typeof entry?.[1] !== 'function'))
+    throw new TypeError(`Write the undo of ${name} as { NAME: ['idempotent', (effect, { key }) => ...] }.`)
+
+  async function undoOne({ value, key, inexact }: CallMessage, signal: AbortSignal): Promise<void> {
+    if (inexact) throw new PermanentFailure(`The effect to undo has ${INEXACT}`)
+    const effect = pastEffect(value)
+    await undo![effect.tool]![1](effect, { key: key!, signal })
+  }
 
   async function run(start: StartMessage): Promise<unknown> {
+    const ctx = new Context(start)
+    if (start.method === 'undo') return currentScope().request('undo', {}, { functions: { call: undoOne } })
     if (start.inexact) throw new InvalidInput(`The input has ${INEXACT}`)
     const value = checked(
       () => parseRecorded(input, start.input ?? null, 'The input'),
       message => new InvalidInput(message),
     )
-    const ctx = new Context(start)
     if (start.method === 'execute') {
       const invalid = (message: string) => new PermanentFailure(message, { code: 'CONTRACT_INVALID' })
       const returned = await execute(value, ctx)
@@ -96,6 +118,8 @@ export function agent<In = unknown, Returned = unknown, Out = Returned, Given = 
   const announcement = {
     ...settings,
     contract: name,
+    agentType: given.agentType,
+    undo: undo && Object.fromEntries(Object.entries(undo).map(([effect, [effectClass]]) => [effect, effectClass])),
     inputSchema: given.announced?.input ?? jsonSchemaOf(input, 'input', `The input of ${name}`),
     outputSchema: given.announced?.output ?? jsonSchemaOf(output, 'output', `The output of ${name}`),
     compensates: compensate !== undefined,
@@ -105,7 +129,7 @@ export function agent<In = unknown, Returned = unknown, Out = Returned, Given = 
   return { contract: { ...given, input, output }, announcement, run }
 }
 
-function checked<T>(validate: () => T, failure: (message: string) => Error): T {
+export function checked<T>(validate: () => T, failure: (message: string) => Error): T {
   try {
     return validate()
   } catch (error) {

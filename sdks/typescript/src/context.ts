@@ -5,16 +5,20 @@ import { argumentsOf, functionsOf, milliseconds, requireKnown, toolMembers } fro
 import type { EffectCall, EffectClass, EffectOptions, ProbeAnswer } from './effects.ts'
 import type { Failure } from './errors.ts'
 import { Watched } from './guards.ts'
-import type { Plain } from './json.ts'
+import { encode, type JsonObject, type Plain } from './json.ts'
+import { mcpTools, type McpResult, type McpTool, type McpToolsOptions } from './mcp.ts'
 import { modelOptions, type ModelOptions } from './models.ts'
 import type { StartMessage } from './protocol.ts'
 import { parseRecorded } from './recorded.ts'
 import { afterEffect, checking, read } from './results.ts'
+import { CHILD_SETTINGS, contractOf, RUN_SETTINGS, runMembers, type BallotChoice } from './runs.ts'
 import { jsonSchemaOf, readingSchemas, type Schema } from './schema.ts'
 import { currentFlow, currentScope, flows, mistake, type Scope } from './scope.ts'
+import type { ChildSettings, RunSettings } from './settings.ts'
 import { numberOf } from './thrown.ts'
 import { timeout } from './timeout.ts'
 import { toolCaller, type ToolCall, type ToolOptions } from './tools.ts'
+import { record, restore } from './values.ts'
 
 /** A message that was sent to the run. */
 export interface Message<T> {
@@ -51,6 +55,13 @@ export interface AskOptions<Answer> {
   default?: { afterMs: number; answer: Answer }
 }
 
+export interface StartOptions extends RunSettings {
+  /** Whether the run goes on if this run is cancelled. It inherits this run's budgets in any case. */
+  detached?: boolean
+  /** An idempotency key. The same key gives the same run, also in another step. */
+  key?: string
+}
+
 export const contexts = new WeakMap<StartMessage, Context>()
 
 /** One execution of a step. What it returns is recorded, and a replay gets the same values in the same order. */
@@ -75,7 +86,7 @@ export class Context {
     this.rootRunId = start.rootRunId
     this.stepId = start.stepId
     this.attempt = start.attempt
-    this.agentType = start.contract.replace(/\.v\d+$/, '')
+    this.agentType = start.agentType ?? start.contract.replace(/\.v\d+$/, '')
     this.tenant = start.tenant
     this.deadline = start.deadline ? new Date(start.deadline) : undefined
     this.fencingToken = start.fencingToken ?? undefined
@@ -236,20 +247,100 @@ export class Context {
   }
 
   /**
-   * Starts a child run once per name, and waits durably for its output. The agent may be in any language.
+   * Starts a child run once per name, and waits durably for its output. The agent may be in any language. A deployment may
+   * change the settings, and a child run that has started keeps its own.
    *
-   * @throws ChildRunFailure The run has not completed.
+   * @throws ChildRunFailure The run has not completed, or its decision was not to allow it.
    */
-  child<In, Out, Given>(name: string, agent: Agent<In, Out, Given> | Contract<In, Out, Given>, input: NoInfer<Given>): Promise<Out>
-  child<Out = unknown>(name: string, contract: string, input: unknown, options?: { returns?: Schema<Out> }): Promise<Out>
-  child(name: string, agent: Agent | Contract | string, input: unknown, options: { returns?: Schema } = {}): Promise<unknown> {
+  child<In, Out, Given>(
+    name: string,
+    agent: Agent<In, Out, Given> | Contract<In, Out, Given>,
+    input: NoInfer<Given>,
+    options?: ChildSettings,
+  ): Promise<Out>
+  child<Out = unknown>(name: string, contract: string, input: unknown, options?: ChildSettings & { returns?: Schema<Out> }): Promise<Out>
+  child(
+    name: string,
+    agent: Agent | Contract | string,
+    input: unknown,
+    options: ChildSettings & { returns?: Schema } = {},
+  ): Promise<unknown> {
     return this.#awaited('child', async scope => {
-      requireKnown('ctx.child', options, ['returns'])
-      const contract = typeof agent === 'string' ? { name: agent, output: options.returns } : 'contract' in agent ? agent.contract : agent
-      const outputSchemas = readingSchemas(contract.output)
-      const output = await scope.request('child', { name, contract: contract.name, input: input ?? null, outputSchemas })
+      const { returns, ...settings } = options
+      const contract = typeof agent === 'string' ? { name: agent, output: returns } : contractOf(agent)
+      const members = runMembers('ctx.child', contract, input, settings, ['returns', ...CHILD_SETTINGS])
+      const output = await scope.request('child', { name, ...members, outputSchemas: readingSchemas(contract.output) })
       return parseRecorded(contract.output, output, `The output of '${name}'`)
     })
+  }
+
+  /** Starts a run once, and returns its id without waiting for it. */
+  start<In, Out, Given>(
+    agent: Agent<In, Out, Given> | Contract<In, Out, Given> | string,
+    input: NoInfer<Given>,
+    options: StartOptions = {},
+  ): Promise<string> {
+    return this.#awaited('start', async scope => {
+      const { detached, key, ...settings } = options
+      const contract = typeof agent === 'string' ? { name: agent } : contractOf(agent)
+      const members = runMembers('ctx.start', contract, input, settings, ['detached', 'key', ...RUN_SETTINGS])
+      return scope.request<string>('start', { ...members, detached, key })
+    })
+  }
+
+  /**
+   * Asks the voters of a policy, and waits durably for the ballot. The result authorizes no effect: for that, call a child run
+   * with a `decision`.
+   *
+   * @throws ChildRunFailure The host has refused the ballot, for example because it does not know the policy.
+   */
+  vote<const Option extends string>(
+    name: string,
+    policy: string,
+    question: string,
+    options: readonly Option[],
+    more: { subject?: unknown } = {},
+  ): Promise<BallotChoice<Option>> {
+    return this.#awaited('vote', async scope => {
+      requireKnown('ctx.vote', more, ['subject'])
+      type Result = Omit<BallotChoice, 'choice'> & { option: Option | null }
+      const { option, ...result } = await scope.request<Result>('vote', { name, policy, question, options, ...more })
+      return { ...result, choice: option }
+    })
+  }
+
+  /** Calls a pinned MCP tool as an effect. Equal writes of a step are one call, unless `repetition` differs. */
+  mcp(server: string, tool: string, args: JsonObject = {}, options: { repetition?: number; decision?: boolean } = {}): Promise<McpResult> {
+    return this.#awaited('mcp', async scope => {
+      requireKnown('ctx.mcp', options, ['repetition', 'decision'])
+      return scope.request<McpResult>('mcp', { server, tool, args, ...options })
+    })
+  }
+
+  /** Returns a pinned MCP server's tools for a framework, by the names that a model sees. */
+  mcpTools(server: string, options: McpToolsOptions = {}): Promise<Record<string, McpTool>> {
+    const call = (members: JsonObject) => this.#awaited('mcp', async scope => scope.request<string>('mcp', members))
+    return this.#awaited('mcpTools', scope => mcpTools(scope, server, options, call))
+  }
+
+  /** Returns the step's last checkpoint of this name, or `otherwise`. A replay skips the calls before that checkpoint. */
+  kept<T>(name: string, otherwise: T): Promise<Plain<T>> {
+    return this.#awaited('kept', async scope => {
+      const found = await scope.request<{ value: unknown } | null>('kept', { name })
+      return restore(found ? found.value : JSON.parse(encode(record(otherwise)))) as Plain<T>
+    })
+  }
+
+  /** Saves a checkpoint of up to 64 KB. It must have everything that the code after it needs of the earlier calls. */
+  keep(name: string, value: unknown): Promise<void> {
+    return this.#awaited('keep', async scope => {
+      await scope.request('keep', { name, value: record(value) ?? null })
+    })
+  }
+
+  /** Publishes a value of up to 64 KB, which callers and the monitor read while the run goes on or waits. */
+  show(name: string, value: unknown): void {
+    this.#scope.notify('show', { name, value: value ?? null })
   }
 
   /** Sends a message to a run, once. */

@@ -52,7 +52,7 @@ export interface EffectCall {
 /** A probe's answer. `result` is what the effect's function would have returned. */
 export type ProbeAnswer<T> = { outcome: 'happened'; result: T } | { outcome: 'didNotHappen' | 'unknown' }
 
-/** An effect that a clean-up may have to undo. */
+/** An effect that has succeeded or is in doubt. One in doubt has no result. */
 export interface PastEffect {
   tool: string
   major: number

@@ -64,14 +64,14 @@ export class Guards {
   }
 
   requested(op: string, members: JsonObject): void {
-    if (['ask', 'sleep', 'child'].includes(op) || (op === 'receive' && members.timeoutMs)) this.#wait = op
-    if (['effect', 'tool', 'child', 'send'].includes(op)) this.#acts = true
+    if (['ask', 'sleep', 'child', 'vote'].includes(op) || (op === 'receive' && members.timeoutMs)) this.#wait = op
+    if (['effect', 'tool', 'mcp', 'child', 'start', 'send'].includes(op)) this.#acts = true
   }
 
   /** Returns the reason for which the activation's requests must not be sent. */
   endActivation(pending: Iterable<{ op: string }>, refusesRejections: boolean): string | undefined {
     const rejections = this.#acts && refusesRejections ? [...this.unhandled.values()] : []
-    const skipped = this.#acts && [...this.unawaited.values()].find(name => name === 'ask' || name === 'sleep')
+    const skipped = this.#acts && [...this.unawaited.values()].find(name => name === 'ask' || name === 'sleep' || name === 'vote')
     const timed = this.#timers.some(isRunning) && this.#wait
     this.#timers = []
     this.#wait = undefined

@@ -13,7 +13,9 @@ interface ScopeMessage {
 export interface StartMessage extends ScopeMessage {
   type: 'start'
   contract: string
-  method: 'execute' | 'compensate' | 'cleanUp'
+  agentType?: string | null
+  method: 'execute' | 'compensate' | 'cleanUp' | 'undo' | 'vote'
+  question?: unknown
   input?: unknown
   output?: unknown
   effects?: unknown[]

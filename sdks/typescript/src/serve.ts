@@ -1,7 +1,6 @@
-import type { AnyAgent } from './agents.ts'
 import { HOW_TO_GET_THE_COMMAND } from './command.ts'
 import { GatewayError } from './errors.ts'
-import { Worker, type Backend } from './worker.ts'
+import { Worker, type Backend, type Served } from './worker.ts'
 
 export interface ServeOptions {
   /** The release whose defaults the program wants, such as `'0.6'`. It overrides the setting `Coordination:Defaults`. */
@@ -10,12 +9,12 @@ export interface ServeOptions {
 }
 
 /**
- * Executes the agents' steps until the gateway stops. SIGTERM and SIGINT ask the gateway to drain.
+ * Executes the steps of agents and voters until the gateway stops. SIGTERM and SIGINT ask the gateway to drain.
  *
  * If the gateway dies, the process exits at once with code 1. If there is no gateway, or it refuses the agents, the
  * process exits with code 2.
  */
-export async function serve(agents: readonly AnyAgent[], options: ServeOptions = {}): Promise<void> {
+export async function serve(agents: readonly Served[], options: ServeOptions = {}): Promise<void> {
   // No more of the agents' code may run, because another worker will continue their steps.
   const worker = new Worker(agents, { ...options, onLost: () => exit(1, 'The connection to the gateway is lost.') })
   const { COORDINATION_GATEWAY: address, COORDINATION_GATEWAY_TOKEN: token } = process.env

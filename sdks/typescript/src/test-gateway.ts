@@ -5,11 +5,10 @@ import { randomBytes } from 'node:crypto'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import timers from 'node:timers'
-import type { AnyAgent } from './agents.ts'
 import { findCommand, HOW_TO_GET_THE_COMMAND } from './command.ts'
 import { GatewayError } from './errors.ts'
 import type { JsonObject } from './json.ts'
-import { Worker } from './worker.ts'
+import { Worker, type Served } from './worker.ts'
 
 // A test may replace the timers later.
 const { clearTimeout, setTimeout } = timers
@@ -32,10 +31,10 @@ export class TestGateway {
   readonly #process: ChildProcessByStdio<null, Readable, null>
   readonly #exited: Promise<unknown>
 
-  constructor(agents: readonly AnyAgent[], defaults: string | undefined, patienceMs: number) {
+  constructor(agents: readonly Served[], defaults: string | undefined, patienceMs: number, mcp?: string) {
     this.#patienceMs = patienceMs
     this.#worker = new Worker(agents, { defaults, onMessage: message => this.#answers.get(message.id)?.(message) })
-    this.#process = spawn(findCommand(), ['gateway', '--test', '--listen', '127.0.0.1:0'], {
+    this.#process = spawn(findCommand(), ['gateway', '--test', '--listen', '127.0.0.1:0', ...(mcp ? ['--mcp', mcp] : [])], {
       env: { ...process.env, COORDINATION_GATEWAY_TOKEN: this.#token },
       stdio: ['ignore', 'pipe', 'inherit'],
     })

@@ -1,12 +1,14 @@
 // Tests agents on the real engine, with a temporary database, scripted models and a clock that skips.
 
-import type { AnyAgent } from './agents.ts'
 import type { Contract } from './contracts.ts'
 import { milliseconds, requireKnown } from './effects.ts'
 import { CoordinationError } from './errors.ts'
 import type { JsonObject } from './json.ts'
+import { contractOf, RUN_SETTINGS, runMembers } from './runs.ts'
 import { parse, type Schema } from './schema.ts'
+import type { RunSettings } from './settings.ts'
 import { TestGateway } from './test-gateway.ts'
+import type { Served } from './worker.ts'
 
 // What the gateway may need beyond the test's own limit, to start or to describe what is still busy.
 const MARGIN_MS = 30_000
@@ -32,6 +34,10 @@ export interface TestHostOptions {
   replay?: boolean
   /** Limits the real time of each call. Default: 30 seconds. */
   timeoutMs?: number
+  /** The path of the file of voters and policies. */
+  consensus?: string
+  /** The path of the lock file of MCP servers, which are really called. */
+  mcp?: string
 }
 
 /** A run of a test host. */
@@ -74,15 +80,15 @@ export class TestHost implements AsyncDisposable {
   }
 
   /** Starts a host. The command `coordination` must be on the PATH, or its path in COORDINATION_BIN. */
-  static async start(agents: readonly AnyAgent[], options: TestHostOptions = {}): Promise<TestHost> {
-    requireKnown('The test host', options, ['defaults', 'models', 'replay', 'timeoutMs'])
-    const { replay = true, timeoutMs = 30_000 } = options
+  static async start(agents: readonly Served[], options: TestHostOptions = {}): Promise<TestHost> {
+    requireKnown('The test host', options, ['defaults', 'models', 'replay', 'timeoutMs', 'consensus', 'mcp'])
+    const { replay = true, timeoutMs = 30_000, consensus } = options
     const models = Object.fromEntries(Object.entries(options.models ?? {}).map(([name, all]) => [name, script(all)]))
-    const gateway = new TestGateway(agents, options.defaults, timeoutMs + MARGIN_MS)
+    const gateway = new TestGateway(agents, options.defaults, timeoutMs + MARGIN_MS, options.mcp)
     const host = new TestHost(gateway)
     try {
       await gateway.connect()
-      await host.#ask('start', { models, replay, timeoutMs })
+      await host.#ask('start', { models, replay, timeoutMs, consensus })
       return host
     } catch (error) {
       await gateway.close(false)
@@ -91,14 +97,18 @@ export class TestHost implements AsyncDisposable {
   }
 
   /** Starts a run. `withinMs` replaces its deadline of seven days. */
-  submit<In, Out, Given>(agent: Callee<In, Out, Given>, input: NoInfer<Given>, options: { withinMs?: number } = {}): Promise<Run<Out>> {
-    requireKnown('A run', options, ['withinMs'])
-    return this.#submit(agent, { input, withinMs: milliseconds(options.withinMs) })
+  submit<In, Out, Given>(
+    agent: Callee<In, Out, Given>,
+    input: NoInfer<Given>,
+    options: RunSettings & { withinMs?: number } = {},
+  ): Promise<Run<Out>> {
+    const { withinMs, ...settings } = options
+    return this.#submit(agent, input, settings, { withinMs: milliseconds(withinMs) })
   }
 
   /** Sends a turn to the conversation with this key. */
   turn<In, Out, Given>(agent: Callee<In, Out, Given>, key: string, input: NoInfer<Given>): Promise<Run<Out>> {
-    return this.#submit(agent, { input, conversation: key })
+    return this.#submit(agent, input, {}, { conversation: key })
   }
 
   /** Skips time, and waits until the engine is idle. */
@@ -124,6 +134,25 @@ export class TestHost implements AsyncDisposable {
   /** Requests the run's cancellation. */
   async cancel(run: Run): Promise<void> {
     await this.#ask('cancel', { runId: idOf(run) })
+  }
+
+  /**
+   * Lets the worker crash at the next call of this effect, read or tool: before its function, or after it. The step resumes
+   * as it does in production. An undo has the name `undo-NAME`. The test fails if no call gets there.
+   */
+  async crashAt(name: string, when: 'before' | 'after' = 'after'): Promise<void> {
+    await this.#ask('crash', { name, when })
+  }
+
+  /** Waits until the engine is idle, and returns the value that the run shows under this name. */
+  async shown<Value = unknown>(run: Run, name: string, schema?: Schema<Value, unknown>): Promise<Value | undefined> {
+    const value = await this.#ask('shown', { runId: idOf(run), name })
+    return value === null ? undefined : parse(schema, value, `The value '${name}'`)
+  }
+
+  /** Waits until the engine is idle, and returns the warnings of the run's own steps. */
+  async warnings(run: Run): Promise<string[]> {
+    return (await this.#ask('warnings', { runId: idOf(run) })) as string[]
   }
 
   /** Skips time until the run has ended, and returns its output. Throws RunFailed unless it has completed. */
@@ -161,9 +190,10 @@ export class TestHost implements AsyncDisposable {
     return this.stop()
   }
 
-  async #submit<In, Out, Given>(agent: Callee<In, Out, Given>, members: JsonObject): Promise<Run<Out>> {
-    const contract = 'contract' in agent ? agent.contract : agent
-    return { id: (await this.#ask('submit', { contract: contract.name, ...members })) as string, contract }
+  #submit<In, Out, Given>(agent: Callee<In, Out, Given>, input: Given, settings: RunSettings, more: JsonObject): Promise<Run<Out>> {
+    const contract = contractOf(agent)
+    const members = runMembers('A run', contract, input, settings, ['withinMs', ...RUN_SETTINGS])
+    return this.#ask('submit', { ...members, ...more }).then(id => ({ id: id as string, contract }))
   }
 
   async #ask(op: string, members: JsonObject): Promise<unknown> {

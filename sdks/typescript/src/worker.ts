@@ -15,6 +15,7 @@ import { knownSockets } from './observers.ts'
 import { PROTOCOL, type CallMessage, type GatewayMessage, type Greeting, type StartMessage } from './protocol.ts'
 import { Scope } from './scope.ts'
 import { VERSION } from './version.ts'
+import type { Voter } from './voting.ts'
 
 // A test may replace the timers and the clock later.
 const { setImmediate, setTimeout } = timers
@@ -31,6 +32,8 @@ export interface Backend {
   tokensPerMinute?: number
 }
 
+export type Served = AnyAgent | Voter
+
 export interface WorkerOptions {
   backends?: readonly Backend[]
   defaults?: string | undefined
@@ -42,7 +45,7 @@ export interface WorkerOptions {
 
 /** Runs the scopes that the gateway opens. */
 export class Worker {
-  readonly #agents = new Map<string, AnyAgent>()
+  readonly #agents = new Map<string, Served>()
   readonly #options: WorkerOptions
   readonly #defaults: string | undefined
   readonly #scopes = new Map<number, Scope>()
@@ -55,11 +58,11 @@ export class Worker {
   /** Settles when the connection ends, and says whether the gateway has ended it in order. */
   readonly ended = this.#ended.promise
 
-  constructor(agents: readonly AnyAgent[], options: WorkerOptions = {}) {
+  constructor(agents: readonly Served[], options: WorkerOptions = {}) {
     for (const agent of agents) {
       if (!agent?.announcement) throw new TypeError("Expected an agent. Declare it with agent('NAME.v1', ...).")
-      if (this.#agents.has(agent.contract.name)) throw new TypeError(`Two agents have the contract ${agent.contract.name}.`)
-      this.#agents.set(agent.contract.name, agent)
+      if (this.#agents.has(keyOf(agent.announcement))) throw new TypeError(`Two agents have the contract ${agent.announcement.contract}.`)
+      this.#agents.set(keyOf(agent.announcement), agent)
     }
     for (const backend of options.backends ?? []) {
       requireKnown('A backend', backend, ['name', 'maxConcurrency', 'callsPerMinute', 'tokensPerMinute'])
@@ -79,7 +82,7 @@ export class Worker {
       if (this.#isServing) this.#options.onLost?.()
       this.close()
     })
-    const agents = [...this.#agents.values()].map(agent => agent.announcement)
+    const served = [...this.#agents.values()]
     // A schema may name limits beyond 2^53, which `encode` refuses.
     this.#write(
       JSON.stringify({
@@ -89,7 +92,8 @@ export class Worker {
         sdk: `typescript ${VERSION}`,
         defaults: this.#defaults,
         knownDefaults: KNOWN_DEFAULTS,
-        agents,
+        agents: served.filter(one => 'contract' in one).map(agent => agent.announcement),
+        voters: served.filter(one => !('contract' in one)).map(voter => voter.announcement),
         backends: this.#options.backends ?? [],
       }),
     )
@@ -145,7 +149,7 @@ export class Worker {
       case 'start':
         // If the agent blocks the loop, the gateway must know that this step is not one of those that wait behind it.
         this.send({ type: 'started', scope: message.scope })
-        return this.#newScope(message.scope, message).run(() => this.#agents.get(message.contract)!.run(message))
+        return this.#newScope(message.scope, message).run(() => this.#agents.get(keyOf(message))!.run(message))
       case 'call':
         return this.#call(message)
       case 'deliver':
@@ -195,6 +199,11 @@ export class Worker {
     this.#scopes.delete(scope.number)
     scope.close()
   }
+}
+
+/** Several agent types may serve a contract that has a name of its own. */
+function keyOf({ contract, agentType }: { contract?: unknown; agentType?: unknown }): string {
+  return `${contract} ${agentType ?? ''}`
 }
 
 async function open(address: string): Promise<Socket> {

@@ -89,7 +89,7 @@ test.for(['suspended', 'cancelled'])('half a stream of a %s step does not end as
   const gateway = await gatewayFor(async ctx => {
     const stream = await new OpenAI(ctx.model('local')).chat.completions.create({ model: 'm', messages: [], stream: true })
     try {
-      for await (const _ of stream) requested.resolve()
+      for await (const part of stream) if (part.choices.length > 0) requested.resolve()
       ended.resolve('complete')
     } catch (error) {
       ended.resolve(error instanceof Suspended ? 'suspended' : 'cancelled')

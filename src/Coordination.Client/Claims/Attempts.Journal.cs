@@ -21,6 +21,7 @@ internal sealed partial class Attempts
                 UNION ALL SELECT 'journal', '' WHERE EXISTS (SELECT 1 FROM {{journal}} WHERE {{OfStep}})
                 UNION ALL SELECT 'clean-up', COALESCE(detail, '') FROM {{journal}} WHERE run_id = @run AND seq = (
                   SELECT max(seq) FROM {{journal}} WHERE {{OfStep}} AND kind = '{{JournalKind.Decision}}' AND tool = '{{JournalKind.CleanUpTool}}')
+                UNION ALL SELECT 'undoes', '' FROM {{journal}} WHERE {{OfStep}} AND kind = '{{JournalKind.Decision}}' AND tool = '{{JournalKind.UndoesTool}}'
                 UNION ALL SELECT 'unowned', '' FROM {{table}} WHERE {{OfStep}} AND attempt = @attempt AND state = 'done' AND cancel_requested AND envelope <> '{}'
                 """,
                 ("run", runId, ColumnKind.Uuid),
@@ -37,6 +38,7 @@ internal sealed partial class Attempts
         return new StepEffects
         {
             CleanedUpBy = mayHaveActed || children.HaveActed || children.AreRunning ? cleanUp : null,
+            Undoes = rows.Any(row => row.Fact == "undoes"),
             HasNotActed = !mayHaveActed && !children.HaveActed,
             HasRunningChild = children.AreRunning,
             Unknown = [.. rows.Where(row => row.Fact is "open" or "unknown" or "accepted" or "indoubt").Select(row => row.Key)],
@@ -101,6 +103,9 @@ internal sealed record StepEffects
 
     /// <summary>The contract of the agent that cleans up; null if the step has no clean-up, or neither it nor a child run can have an effect.</summary>
     public string? CleanedUpBy { get; init; }
+
+    /// <summary>Whether the clean-up is the undoing of the step's effects.</summary>
+    public bool Undoes { get; init; }
 
     /// <summary>Whether neither the step nor one of its child runs has an effect so far. Child runs are read only for a step with a clean-up.</summary>
     public bool HasNotActed { get; init; }

@@ -39,6 +39,9 @@ internal static class JournalKind
     /// <summary>The tool of a decision that reports what strict checks would have refused.</summary>
     public const string WarningTool = "warning";
 
+    /// <summary>Says that the step's clean-up is the undoing of its effects, which a pivot prevents.</summary>
+    public const string UndoesTool = "undoes";
+
     /// <summary>The tool of a decision that says that the step has a clean-up. Its detail is the agent's contract.</summary>
     public const string CleanUpTool = "clean-up";
 

@@ -160,7 +160,8 @@ internal sealed record ValueLoss(LossKind Kind, string Pointer, Type Root)
         }
     }
 
-    private static IEnumerable<string> Differences(JsonElement before, JsonElement after, string pointer) =>
+    /// <summary>Returns the JSON pointers of the values in <paramref name="before"/> that <paramref name="after"/> lacks or has changed.</summary>
+    public static IEnumerable<string> Differences(JsonElement before, JsonElement after, string pointer) =>
         (before.ValueKind, after.ValueKind) switch
         {
             _ when JsonElement.DeepEquals(before, after) => [],

@@ -26,7 +26,9 @@ internal static class VotePlan
         var findings = new Findings(closedLists: true);
         findings.Name($"The policy '{policy}'", policy);
         findings.Text("The question", question, Bounds.QuestionLength);
-        findings.Range("The number of the enum's values", options.Length, 2, MostOptions);
+        findings.Range("The number of options", options.Length, 2, MostOptions);
+        if (options.Any(string.IsNullOrWhiteSpace) || options.Distinct(StringComparer.Ordinal).Count() < options.Length)
+            findings.Fault("The options", "must differ from each other, and must not be blank");
         foreach (var option in options.Where(name => name is "ABSTAIN" or "RECUSED" or { Length: > Bounds.OptionLength }))
             findings.Fault($"The option '{option}'", $"is reserved, or has more than {Bounds.OptionLength} characters");
         if (JsonSize.Of(input) > MostBytes)

@@ -1,3 +1,4 @@
+using Coordination.Mcp;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -31,6 +32,7 @@ internal static class GatewayServices
             }
 
             services.AddModels();
+            services.AddMcp(program);
         }
         catch (ArgumentException invalid)
         {
@@ -59,6 +61,26 @@ internal static class GatewayServices
         }
 
         services.AddSingleton(_ => backends).AddSingleton<IRequestHandler, ModelRequests>().AddSingleton<IRequestHandler, ToolRequests>();
+    }
+
+    private static void AddMcp(this IServiceCollection services, ProgramConnection program)
+    {
+        if (program.McpFile is { } file)
+        {
+            services.AddMcpServers(file);
+        }
+
+        var pinned = services.Where(service => service.ServiceType == typeof(PinnedServer)).Select(service => $"{service.ServiceKey}");
+        var used = program.Hello.Items("agents").Concat(program.Hello.Items("voters")).SelectMany(agent => agent.Texts("mcp"));
+        if (used.Except(pinned).FirstOrDefault() is { } unknown)
+        {
+            throw new ArgumentException(
+                $"An agent uses the MCP server '{Text.Bounded(unknown, 100)}'. Pin it with `coordination mcp pin`, and name the lock file with --mcp.",
+                nameof(program)
+            );
+        }
+
+        services.AddSingleton<IRequestHandler, McpRequests>();
     }
 
     private sealed class ProgramWelcome(ProgramConnection program) : IHostedService

@@ -30,7 +30,7 @@ internal interface IProgramApplication
 /// </summary>
 internal sealed class ProgramSupervisor(GatewayOptions options, GatewaySettings settings, IProgramApplication application, ILogger logger)
 {
-    private static readonly string[] Announcements = ["protocol", "sdk", "agents", "backends", "defaults", "knownDefaults"];
+    private static readonly string[] Announcements = ["protocol", "sdk", "agents", "voters", "backends", "defaults", "knownDefaults"];
     private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan StableAfter = TimeSpan.FromSeconds(20);

@@ -13,24 +13,36 @@ internal sealed class RemoteAgent;
 /// <summary>Executes the steps of one contract in the program.</summary>
 /// <param name="program">The program that has announced the agent. A <see cref="ProgramWorker"/> may have replaced its process.</param>
 /// <param name="agent">The agent's entry in its <c>hello</c>.</param>
-internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent) : AgentAdapter
+/// <param name="isVoter">Whether that entry is among the <c>voters</c>.</param>
+internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent, bool isVoter) : AgentAdapter
 {
     private static readonly ContextRequests OfContext = new();
 
-    public override bool Compensates => agent.Flag("compensates");
+    public override bool Undoes => agent.Value("undo").AsMembers().Any();
 
-    public override bool CleansUp => agent.Flag("cleansUp");
+    public override bool Compensates => Undoes || agent.Flag("compensates");
+
+    public override bool CleansUp => Undoes || agent.Flag("cleansUp");
+
+    public override bool Votes => isVoter;
+
+    public override IEnumerable<string> McpServers => agent.Texts("mcp");
 
     public override ContractSchemas? Schemas { get; } =
         (agent.Member("inputSchema") ?? agent.Member("outputSchema")) is null
             ? null
             : new() { Input = agent.Member("inputSchema"), Output = agent.Member("outputSchema") };
 
-    /// <exception cref="ArgumentException">The <c>hello</c> has no agent, or an invalid one.</exception>
-    public static IReadOnlyList<AgentRegistration> AgentsOf(ProgramConnection program) =>
-        program.Hello.Items("agents") is [_, ..] agents
-            ? [.. agents.Select(agent => RegistrationOf(program, agent))]
-            : throw new ArgumentException("The program serves no agent.", nameof(program));
+    /// <exception cref="ArgumentException">The <c>hello</c> has neither an agent nor a voter, or an invalid one.</exception>
+    public static IReadOnlyList<AgentRegistration> AgentsOf(ProgramConnection program)
+    {
+        AgentRegistration[] all =
+        [
+            .. program.Hello.Items("agents").Select(agent => RegistrationOf(program, agent, isVoter: false)),
+            .. program.Hello.Items("voters").Select(voter => RegistrationOf(program, voter, isVoter: true)),
+        ];
+        return all.Length > 0 ? all : throw new ArgumentException("The program serves no agent.", nameof(program));
+    }
 
     public override async Task<JsonElement> ExecuteAsync(
         IServiceProvider services,
@@ -39,6 +51,11 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         CancellationToken cancellationToken
     )
     {
+        if (isVoter)
+        {
+            throw new PermanentFailure($"'{context.AgentType}' is a voter, so it cannot execute steps.", ReasonCode.NonRetryable);
+        }
+
         Read(input, validatesNested: false);
         var output = AgentValue.Write(await RunAsync("execute", [], services, input, context, cancellationToken));
         return Schemas?.Output is { } schema && RemoteContracts.OutputFault(schema, output) is { } fault
@@ -46,19 +63,28 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
             : output;
     }
 
-    public override Task CompensateAsync(
+    public override async Task CompensateAsync(
         IServiceProvider services,
         JsonElement input,
         JsonElement output,
         AgentContext context,
         CancellationToken cancellationToken
-    ) =>
-        Compensates
-            ? RunAsync("compensate", new() { ["output"] = NodeOf(output) }, services, input, context, cancellationToken)
-            : throw new PermanentFailure(
+    )
+    {
+        if (!Compensates)
+        {
+            throw new PermanentFailure(
                 $"Agent type '{context.AgentType}' cannot compensate: its program declares no compensation.",
                 ReasonCode.NonRetryable
             );
+        }
+
+        await (
+            Undoes
+                ? CleanUpAsync(services, input, await context.Session.EffectsToCleanUpAsync(), context, cancellationToken)
+                : RunAsync("compensate", new() { ["output"] = NodeOf(output) }, services, input, context, cancellationToken)
+        );
+    }
 
     public override Task CleanUpAsync(
         IServiceProvider services,
@@ -66,19 +92,28 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         PerformedEffects effects,
         AgentContext context,
         CancellationToken cancellationToken
-    )
-    {
-        var described = effects.All.Select(effect => new JsonObject
-        {
-            ["tool"] = effect.Tool,
-            ["major"] = effect.Major,
-            ["key"] = effect.Key,
-            ["inDoubt"] = effect.IsInDoubt,
-            ["arguments"] = effect.Kept.Arguments is { } arguments ? JsonNode.Parse(arguments) : null,
-            ["result"] = effect.Kept.Result is { } result ? JsonNode.Parse(result) : null,
-        });
-        return RunAsync("cleanUp", new() { ["effects"] = new JsonArray([.. described]) }, services, input, context, cancellationToken);
-    }
+    ) =>
+        Undoes
+            ? RunAsync("undo", [], services, input: default, context, cancellationToken, effects)
+            : RunAsync(
+                "cleanUp",
+                new() { ["effects"] = new JsonArray([.. effects.All.Select(RemoteUndo.Describe)]) },
+                services,
+                input,
+                context,
+                cancellationToken
+            );
+
+    public override async Task<VoteAnswer> VoteAsync(
+        IServiceProvider services,
+        Type voter,
+        VoteQuestion question,
+        AgentContext context,
+        CancellationToken cancellationToken
+    ) =>
+        RemoteVotes.Read(
+            await RunAsync("vote", new() { ["question"] = RemoteVotes.Describe(question) }, services, default, context, cancellationToken)
+        );
 
     public override void Read(JsonElement input, bool validatesNested, JsonElement? output = null)
     {
@@ -91,9 +126,10 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
     protected override IReadOnlyList<CallerValue> CallerValuesOf(JsonElement input, JsonElement? omitted) =>
         RemoteDefaultValues.Of(Schemas?.Input, omitted);
 
-    private static AgentRegistration RegistrationOf(ProgramConnection program, JsonElement agent)
+    private static AgentRegistration RegistrationOf(ProgramConnection program, JsonElement agent, bool isVoter)
     {
-        var contract = RemoteContracts.Named(agent.Text("contract"));
+        var contract = RemoteContracts.Of(agent);
+        _ = RemoteUndo.ListOf(agent, (_, _, _) => Task.CompletedTask);
         var options = new AgentOptions
         {
             IsTyped = true,
@@ -107,6 +143,8 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
             Owner = agent.TextOrNull("owner"),
             Contact = agent.TextOrNull("contact"),
             Purpose = agent.TextOrNull("purpose"),
+            Calls = agent.Member("calls") is { } calls ? RunSettings.CallsOf(calls) : null,
+            VotingKey = isVoter ? RemoteVotes.KeyOf(contract.AgentType) : null,
         };
         options.Concurrency = agent.Count("concurrency") ?? options.Concurrency;
         Array.ForEach(agent.Texts("continuesFrom"), options.ContinuesFrom.Add);
@@ -115,7 +153,7 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
             options.Tools[tool.Name] = RemoteTools.ClassOf(tool.Value.ToString());
         }
 
-        return new AgentRegistration(contract.AgentType, options, typeof(RemoteAgent), new RemoteAdapter(program, agent))
+        return new AgentRegistration(contract.AgentType, options, typeof(RemoteAgent), new RemoteAdapter(program, agent, isVoter))
         {
             KnownDefaults = RemoteDefaults.KnownTo(program),
         };
@@ -124,11 +162,12 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
     private static JsonNode? NodeOf(JsonElement json) =>
         json.ValueKind == JsonValueKind.Undefined ? null : JsonSerializer.SerializeToNode(json);
 
+    private bool IsPython => program.Hello.TextOrNull("sdk")?.StartsWith("python", StringComparison.Ordinal) is true;
+
     /// <inheritdoc cref="RepeatedEffects.Options"/>
     private (string Loop, string Retry) RepeatOptions() =>
         program.Version == 1 ? ("name an argument that differs in the option scope", "name any argument in the option scope")
-        : program.Hello.TextOrNull("sdk")?.StartsWith("python", StringComparison.Ordinal) is true
-            ? ("add a key, as in key=month", "add once=True")
+        : IsPython ? ("add a key, as in key=month", "add once=True")
         : ("add a key, as in { key: month }", "add { once: true }");
 
     private Task<JsonElement> RunAsync(
@@ -137,9 +176,12 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         IServiceProvider services,
         JsonElement input,
         AgentContext context,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        PerformedEffects? toUndo = null
     )
     {
+        start["agentType"] = agent.TextOrNull("agentType");
+        context.CompensateOption = IsPython ? ("compensate=True", "compensate=False") : ("{ compensate: true }", "{ compensate: false }");
         (start["type"], start["contract"], start["method"], start["input"]) = ("start", agent.Text("contract"), method, NodeOf(input));
         (start["runId"], start["rootRunId"], start["stepId"]) = (context.RunId, context.RootRunId, context.StepId);
         (start["attempt"], start["tenant"], start["deadline"]) = (context.Attempt, context.Tenant, context.Deadline);
@@ -148,7 +190,7 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         (start["defaults"], context.Session.Repeated.Options) = (context.Session.Defaults.Release, RepeatOptions());
         IRequestHandler[] handlers = [OfContext, .. services.GetService<IEnumerable<IRequestHandler>>() ?? []];
         var current = services.GetService<ProgramWorker>()?.Program ?? program;
-        var execution = new RemoteExecution(current, context, services, handlers, agent);
+        var execution = new RemoteExecution(current, context, services, handlers, agent) { Effects = toUndo };
         execution.Unrecorded.ThrowIfStateIsLost();
         Array.ForEach(handlers, handler => handler.Describe(execution, start));
         return RemoteScope.RunAsync(execution, start, isCall: false, cancellationToken);

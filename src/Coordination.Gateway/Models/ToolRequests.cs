@@ -19,12 +19,7 @@ internal sealed class ToolRequests : IRequestHandler
 
     private static async Task<object?> CallAsync(RemoteRequest request)
     {
-        var (tool, args) = (RemoteTools.Read(request), request.Json.Value("args"));
-        if (args.ValueKind != JsonValueKind.Object)
-        {
-            throw JsonMembers.Invalid("args", "an object");
-        }
-
+        var tool = RemoteTools.Read(request);
         var function = request.Context.Tool(
             new RemoteFunction(request, tool),
             tool with
@@ -33,9 +28,21 @@ internal sealed class ToolRequests : IRequestHandler
             },
             ApprovalOf(request.Json.Member("approval"))
         );
+        return await InvokeAsync(request, function);
+    }
+
+    /// <summary>Calls a journaled function with the request's arguments, as the answer to a model's open call of it.</summary>
+    public static async Task<object?> InvokeAsync(RemoteRequest request, AIFunction function)
+    {
+        var args = request.Json.Value("args");
+        if (args.ValueKind != JsonValueKind.Object)
+        {
+            throw JsonMembers.Invalid("args", "an object");
+        }
+
         // A framework may know the tool under another name, so the caller is certain only while no model waits for a result.
         EffectFunction.IsCalledByAgent.Value = OpenToolCalls.Of(request).IsEmpty;
-        if (OpenToolCalls.Of(request).Take(tool.Name, args) is { } call)
+        if (OpenToolCalls.Of(request).Take(function.Name, args) is { } call)
         {
             call.Function = function;
             Invocation.Begin(call);
@@ -47,7 +54,7 @@ internal sealed class ToolRequests : IRequestHandler
     }
 
     /// <summary>The program has applied its predicate. The engine records the verdict, so a changed predicate affects only later calls.</summary>
-    private static ToolApproval? ApprovalOf(JsonElement? approval) =>
+    public static ToolApproval? ApprovalOf(JsonElement? approval) =>
         approval is not { } json
             ? null
             : new(() => json.Flag("needed"))

@@ -23,6 +23,9 @@ internal sealed record GatewayOptions
     /// <summary>How long the gateway waits for the program's <c>hello</c>. A sidecar waits until it is stopped.</summary>
     public TimeSpan ConnectTimeout { get; init; } = Timeout.InfiniteTimeSpan;
 
+    /// <summary>The lock file of the MCP servers that the program's agents may call.</summary>
+    public string? McpFile { get; init; }
+
     public string? WorkingDirectory { get; init; }
 
     /// <summary>Changes to the program's environment. A null value removes the variable.</summary>

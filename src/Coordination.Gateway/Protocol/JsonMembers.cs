@@ -25,6 +25,21 @@ internal static class JsonMembers
 
     public static bool Flag(this JsonElement json, string name) => json.Member(name)?.ValueKind == JsonValueKind.True;
 
+    /// <summary>Unlike <see cref="Flag"/>, it refuses a value that is no Boolean.</summary>
+    public static bool Choice(this JsonElement json, string name) =>
+        json.Member(name)?.ValueKind is null or JsonValueKind.True or JsonValueKind.False
+            ? json.Flag(name)
+            : throw Invalid(name, "true or false");
+
+    /// <summary>Refuses anything but an object with these members, because an unknown one may be a misspelt limit.</summary>
+    public static void RequireKnown(this JsonElement json, string name, params string[] known)
+    {
+        if (json.ValueKind != JsonValueKind.Object || json.AsMembers().Any(member => !known.Contains(member.Name)))
+        {
+            throw Invalid(name, $"an object with no other members than {string.Join(", ", known)}");
+        }
+    }
+
     public static decimal? Amount(this JsonElement json, string name) =>
         json.Member(name) is not { } value ? null
         : value.ValueKind == JsonValueKind.Number && value.TryGetDecimal(out var number) ? number

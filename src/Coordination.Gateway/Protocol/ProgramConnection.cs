@@ -37,6 +37,9 @@ internal sealed class ProgramConnection : IAsyncDisposable
 
     public JsonElement Hello { get; }
 
+    /// <inheritdoc cref="GatewayOptions.McpFile"/>
+    public string? McpFile { get; private init; }
+
     /// <summary>The version of the protocol that the program speaks.</summary>
     public int Version => Hello.Count("protocol") ?? Handshake.Version;
 
@@ -86,7 +89,7 @@ internal sealed class ProgramConnection : IAsyncDisposable
             }
 
             var (lines, hello) = await accepting;
-            return new ProgramConnection(lines, hello, started, options.Lost);
+            return new ProgramConnection(lines, hello, started, options.Lost) { McpFile = options.McpFile };
         }
         catch when (started is not null)
         {

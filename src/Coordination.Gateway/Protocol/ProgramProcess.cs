@@ -15,6 +15,7 @@ internal static class ProgramProcess
         "ConnectionStrings__coordination",
         "ConnectionStrings:coordination",
         "COORDINATION_MODEL_",
+        "COORDINATION_VOTER_",
     ];
 
     /// <exception cref="GatewayException">The command cannot be executed.</exception>

@@ -15,7 +15,7 @@ internal sealed class ContextRequests : IRequestHandler
 
         try
         {
-            return TryAnswer(request) || TryAwait(request);
+            return TryAnswer(request) || TryAwait(request) || RunRequests.TryAwait(request);
         }
         catch (Exception refusal)
         {
@@ -41,6 +41,9 @@ internal sealed class ContextRequests : IRequestHandler
                 return true;
             case "emit":
                 context.Emit(json.Text("event"), json.Value("message").Clone());
+                return true;
+            case "show":
+                context.Show(json.Text("name"), json.Value("value").Clone());
                 return true;
             case "missing":
                 context.Missing(json.Text("what"), execution.Errors.Referenced(json) as EffectFailure);
@@ -102,8 +105,16 @@ internal sealed class ContextRequests : IRequestHandler
             case "ask":
                 request.Await(AskAsync(request), answer => answer);
                 return true;
-            case "child":
-                request.Await(ChildAsync(request), output => Checked(request, output));
+            case "kept":
+                // It is answered at once, but it advances its flow: to the checkpoint, in a replay.
+                var kept = context.Kept(json.Text("name"), default(JsonElement));
+                request.Await(Task.FromResult(kept), value => value.ValueKind == JsonValueKind.Undefined ? null : new { value });
+                return true;
+            case "keep":
+                request.Await(WithoutValueAsync(context.KeepAsync(json.Text("name"), json.Value("value"))), value => value);
+                return true;
+            case "undo":
+                request.Await(WithoutValueAsync(RemoteUndo.RunAsync(request)), value => value);
                 return true;
             case "send":
                 request.Await(SendAsync(request), _ => null);
@@ -154,25 +165,6 @@ internal sealed class ContextRequests : IRequestHandler
                 ),
             CancellationToken.None
         );
-    }
-
-    private static Task<JsonElement> ChildAsync(RemoteRequest request)
-    {
-        var (json, name) = (request.Json, request.Json.Text("name"));
-        return json.Member("input") is { ValueKind: not JsonValueKind.Object }
-            ? throw new ArgumentException($"The input of the child run '{Text.Bounded(name, 100)}' must be an object.", nameof(request))
-            : request.Context.CallAsync(name, RemoteContracts.Named(json.Text("contract")), json.Value("input"), request.Token);
-    }
-
-    private static JsonElement Checked(RemoteRequest request, JsonElement output)
-    {
-        var session = request.Context.Session;
-        if (session.Defaults.CheckOutputsInSdks && ChildOutputs.Renaming(output, request.Json.Items("outputSchemas")) is { } notice)
-        {
-            session.WarnOrRefuse($"The output of the child run '{Text.Bounded(request.Json.Text("name"), 100)}' may be misread. {notice}");
-        }
-
-        return output;
     }
 
     private static async Task<ProbeAnswer<JsonElement>> ProbeAsync(RemoteRequest request, string key, CancellationToken stop)

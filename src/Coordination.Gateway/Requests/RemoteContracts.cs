@@ -12,6 +12,10 @@ internal static class RemoteContracts
             ? new(type, version)
             : throw new ArgumentException($"'{Text.Bounded(name, 100)}' is not a contract name such as 'payer.v1'.", nameof(name));
 
+    /// <summary>Reads a message's <c>contract</c>, and its <c>agentType</c> if the contract has a name of its own.</summary>
+    public static AgentContract<JsonElement, JsonElement> Of(JsonElement json) =>
+        json.TextOrNull("agentType") is { } agentType ? new(agentType) { Name = json.Text("contract") } : Named(json.Text("contract"));
+
     /// <summary>Returns why a step's input does not fit, or null. A caller with a newer type writes its unset members as null, which this agent need not know.</summary>
     public static string? InputFault(JsonElement schema, JsonElement input) =>
         Describe(JsonShape.Problems(schema, input, "input")) is { } fault

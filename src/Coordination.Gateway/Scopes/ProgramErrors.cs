@@ -29,6 +29,9 @@ internal sealed class ProgramErrors
     private Exception? aborted;
     private bool hasTimeLimitPassed;
 
+    /// <summary>Whether the program votes. The log then gets only the frames of a traceback, because a message could reveal the vote.</summary>
+    public bool IsSealed { get; init; }
+
     public static TransientFailure NotStarted() => new("The program did not start the call in time.", ReasonCode.DeadlineExceeded);
 
     /// <summary>
@@ -96,7 +99,7 @@ internal sealed class ProgramErrors
         var cause = new ProgramException(
             Text.Bounded(error.TextOrNull("type") ?? "Error", 100),
             message,
-            error.TextOrNull("traceback") is { } traceback ? traceback[Math.Max(0, traceback.Length - MaxTraceback)..] : null,
+            TracebackOf(error) is { } traceback ? traceback[Math.Max(0, traceback.Length - MaxTraceback)..] : null,
             error.TextOrNull("kind") == "timeout" && !hasTimeLimitPassed ? aborted : null
         );
         if (call is not null)
@@ -127,6 +130,14 @@ internal sealed class ProgramErrors
             _ => cause,
         };
     }
+
+    private string? TracebackOf(JsonElement error) =>
+        error.TextOrNull("traceback") is var traceback && IsSealed && traceback is not null
+            ? string.Join('\n', traceback.Split('\n').Where(IsFrame).Prepend(Text.Bounded(error.TextOrNull("type") ?? "", 100)))
+            : traceback;
+
+    private static bool IsFrame(string line) =>
+        line.StartsWith("  File \"", StringComparison.Ordinal) || line.StartsWith("    at ", StringComparison.Ordinal);
 
     /// <summary>An SDK lists the other requests of a function only if it has observed the one that has failed.</summary>
     private static void NoteRequests(JsonElement error, SentRequests sent)

@@ -30,11 +30,14 @@ internal sealed class RemoteExecution(
     public AgentContext Context { get; } = context;
     public IServiceProvider Services => services;
     public IReadOnlyList<IRequestHandler> Handlers => handlers;
-    public ProgramErrors Errors { get; } = new();
+    public ProgramErrors Errors { get; } = new() { IsSealed = context.Session.IsVote };
     public UnrecordedWork Unrecorded { get; } = new(context.Session);
 
     /// <summary>The agent's entry in the program's <c>hello</c>.</summary>
     public JsonElement Agent => agent;
+
+    /// <summary>The effects that this execution is to undo; null if it has another purpose.</summary>
+    public PerformedEffects? Effects { get; init; }
 
     /// <summary>How many requests the execution has made whose results are recorded.</summary>
     public int Journaled => Volatile.Read(ref journaled);
@@ -42,7 +45,21 @@ internal sealed class RemoteExecution(
     public void NoteRequest(string op) =>
         Interlocked.Add(
             ref journaled,
-            op is "effect" or "read" or "tool" or "model" or "child" or "send" or "ask" or "sleep" or "receive" ? 1 : 0
+            op
+                is "effect"
+                    or "read"
+                    or "tool"
+                    or "model"
+                    or "child"
+                    or "send"
+                    or "ask"
+                    or "sleep"
+                    or "receive"
+                    or "start"
+                    or "vote"
+                    or "mcp"
+                ? 1
+                : 0
         );
 
     /// <summary>Returns what a handler keeps for this execution.</summary>

@@ -1,7 +1,14 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Gateway;
+
+/// <summary>Surrounds each call of a program's function. Only a test host has one.</summary>
+internal interface ICallInterceptor
+{
+    Task<JsonElement> CallAsync(string tool, AgentContext context, Func<Task<JsonElement>> call);
+}
 
 /// <summary>One request of a batch, and the ways to answer it.</summary>
 internal sealed class RemoteRequest(RemoteScope scope, JsonElement json, CancellationTokenSource cancellation)
@@ -35,7 +42,7 @@ internal sealed class RemoteRequest(RemoteScope scope, JsonElement json, Cancell
         {
             "effect" or "tool" => json.Value("tool").TextOrNull("class") != "pure" || json.Member("approval") is not null,
             "receive" => json.Member("timeoutMs") is not null,
-            _ => Op is "child" or "send" or "ask" or "sleep",
+            _ => Op is "child" or "start" or "vote" or "mcp" or "send" or "ask" or "sleep",
         };
 
     public void Cancel() => cancellation.Cancel();
@@ -67,8 +74,15 @@ internal sealed class RemoteRequest(RemoteScope scope, JsonElement json, Cancell
         var call = more ?? [];
         (call["type"], call["of"], call["request"], call["function"], call["key"]) = ("call", scope.Id, Id, function, key);
         call["notAfter"] = (TimeProvider.System.GetUtcNow() + TimeToStart())?.ToUnixTimeMilliseconds();
-        return RemoteScope.RunAsync(Execution, call, isCall: true, cancellationToken);
+        return function == "call" && Execution.Services.GetService<ICallInterceptor>() is { } interceptor
+            ? interceptor.CallAsync(ToolOf(key), Context, RunAsync)
+            : RunAsync();
+
+        Task<JsonElement> RunAsync() => RemoteScope.RunAsync(Execution, call, isCall: true, cancellationToken);
     }
+
+    private string ToolOf(string? key) =>
+        json.Value("tool").TextOrNull("name") ?? (Context.Session.Find(key ?? "")?.Tool is { } id ? id[..id.LastIndexOf('@')] : "");
 
     /// <summary>Returns what has the program validate an answer or a payload before it is recorded; null if the request offers no check.</summary>
     public Func<JsonElement, Task<string?>>? Check() => json.Flag("check") ? CheckAsync : null;

@@ -90,7 +90,7 @@ internal sealed class RemoteScope
                 error = failure;
             }
 
-            if (request.Op is "sleep" or "receive" or "child")
+            if (request.Op is "sleep" or "receive" or "child" or "vote")
             {
                 // This wait may have won a race against a question, which stays open and would hide the next one.
                 Execution.Context.Session.QuestionRank++;

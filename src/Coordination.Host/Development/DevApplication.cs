@@ -42,7 +42,7 @@ internal sealed class DevApplication(Service service, string? callerRole) : IPro
         var builder = service.CreateWebBuilder(Environments.Development);
         builder.WebHost.UseUrls(address ?? settings.Urls);
         var services = builder.Services;
-        services.AddEmbedded(settings, program, AdmitChangedSchemas);
+        services.AddEmbedded(settings, program, AdmitChangedSchemas, settings.ReadPolicies);
         services.ConfigureWorkers(worker => worker.RevealsErrors = true);
         services.AddTelemetry(settings.Configuration, "coordination-dev");
         builder.AddMonitor(settings.Monitor);
@@ -67,15 +67,15 @@ internal sealed class DevApplication(Service service, string? callerRole) : IPro
         await EmbeddedServices.StartAsync(app);
         SuggestDefaults(program);
         if (address is null || !output.Json)
-            PrintAddresses(app, EmbeddedServices.NewestAgents(program).First());
+            PrintAddresses(app, EmbeddedServices.NewestAgents(program).FirstOrDefault());
         address = app.Urls.First();
     }
 
-    private void PrintAddresses(WebApplication app, AgentRegistration agent)
+    private void PrintAddresses(WebApplication app, AgentRegistration? agent)
     {
-        var input = agent.Adapter.Schemas?.Input is { } schema ? JsonShape.Example(schema) : null;
+        var input = agent?.Adapter.Schemas?.Input is { } schema ? JsonShape.Example(schema) : null;
         var (api, body) = ($"{app.Urls.First()}{ApiPath}", $$"""{"input":{{input ?? "{}"}}}""");
-        var curl = $"curl '{api}/agents/{agent.Type}/runs?wait=10' -H 'Content-Type: application/json' -d {ShellWord.Of(body)}";
+        var curl = $"curl '{api}/agents/{agent?.Type}/runs?wait=10' -H 'Content-Type: application/json' -d {ShellWord.Of(body)}";
         output.Show(
             new
             {
@@ -88,6 +88,8 @@ internal sealed class DevApplication(Service service, string? callerRole) : IPro
                 output.Line($"Monitor:  {shown.monitor}");
                 output.Line($"API:      {shown.api}");
                 output.Line($"Database: {shown.database}");
+                if (agent is null)
+                    return;
                 output.Line("Start a run:");
                 output.Line($"  {curl}");
             }

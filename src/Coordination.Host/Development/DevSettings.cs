@@ -1,5 +1,6 @@
 using Coordination.Host.CommandLine;
 using Coordination.Host.Settings;
+using Coordination.Sagas.Consensus;
 
 namespace Coordination.Host.Development;
 
@@ -7,9 +8,13 @@ namespace Coordination.Host.Development;
 internal static class DevSettings
 {
     /// <exception cref="CommandFailure">A setting is invalid.</exception>
-    public static HostSettings Read(Invocation invocation, string? toolsFile, int port)
+    public static HostSettings Read(Invocation invocation, string? toolsFile, string? consensusFile, int port)
     {
-        var settings = invocation.Settings(Needs.None, ($"{SettingNames.Api}:{nameof(ApiSettings.ToolsFile)}", toolsFile));
+        var settings = invocation.Settings(
+            Needs.None,
+            ($"{SettingNames.Api}:{nameof(ApiSettings.ToolsFile)}", toolsFile),
+            (SettingNames.ConsensusFile, consensusFile)
+        );
         var database = settings.Configuration[SettingNames.Database];
         var file = string.IsNullOrWhiteSpace(database)
             ? Path.GetFullPath(Path.Combine(invocation.Terminal.Folder ?? "", DatabaseFile.OfDev))
@@ -23,6 +28,10 @@ internal static class DevSettings
         }
         SettingSection.Bind(settings.Configuration.GetSection(SettingNames.Api), api, problems);
         problems.AddRange(FaultsOf(api));
+        if (settings.Configuration[SettingNames.ConsensusFile] is { Length: > 0 } consensus)
+            problems.AddRange(
+                ConsensusFile.Read(consensus, new ConsensusOptions()).Select(fault => $"{SettingNames.ConsensusFile}: {fault}")
+            );
         if (problems.Count > 0)
             throw new CommandFailure(ExitCode.Usage, string.Join('\n', problems), [.. problems]);
         return settings with

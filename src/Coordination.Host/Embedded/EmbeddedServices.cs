@@ -65,10 +65,11 @@ internal static class EmbeddedServices
         }
     }
 
-    /// <summary>Returns the highest version of each agent type.</summary>
+    /// <summary>Returns the highest version of each agent type that executes steps.</summary>
     public static IEnumerable<AgentRegistration> NewestAgents(ProgramConnection program) =>
         RemoteAdapter
             .AgentsOf(program)
+            .Where(agent => !agent.Votes)
             .GroupBy(agent => agent.Type, StringComparer.Ordinal)
             .Select(versions =>
                 versions.OrderBy(agent => agent.Contract.Length).ThenBy(agent => agent.Contract, StringComparer.Ordinal).Last()

@@ -27,6 +27,11 @@ internal static class DevCommand
             Description = $"Entries of the API, beside or instead of the one that each agent gets. Setting {SettingNames.Api}:ToolsFile.",
             HelpName = "FILE",
         };
+        var consensus = new Option<string?>("--consensus")
+        {
+            Description = $"The voters and the ballot policies. Setting {SettingNames.ConsensusFile}.",
+            HelpName = "FILE",
+        };
         var watch = new Option<bool>("--watch")
         {
             Description = "Restart the program when a source file below the current folder is saved.",
@@ -48,8 +53,10 @@ internal static class DevCommand
         )
         {
             program,
+            program.Mcp,
             port,
             tools,
+            consensus,
             watch,
             watchAlso,
             callerRole,
@@ -66,7 +73,12 @@ internal static class DevCommand
                 var options = program.Read(invocation);
                 if (arguments.GetValue(port) is < 0 or > IPEndPoint.MaxPort)
                     throw new CommandFailure(ExitCode.Usage, $"--port must be from 0 to {IPEndPoint.MaxPort}.");
-                var settings = DevSettings.Read(invocation, arguments.GetValue(tools), arguments.GetValue(port));
+                var settings = DevSettings.Read(
+                    invocation,
+                    arguments.GetValue(tools),
+                    arguments.GetValue(consensus),
+                    arguments.GetValue(port)
+                );
                 using var watcher = WatcherOf(
                     terminal,
                     arguments.GetValue(watch),

@@ -30,6 +30,7 @@ internal static class GatewayCommand
         var command = new Command("gateway", "Run a worker for a program whose agents are written in another language.")
         {
             program,
+            program.Mcp,
             listen,
             test,
             urls,
@@ -64,7 +65,7 @@ internal static class GatewayCommand
             throw new CommandFailure(ExitCode.Usage, "--listen must be 127.0.0.1:PORT, because the connection is not encrypted.");
         if (program.Length > 0)
             return argument.Read(invocation) with { Port = address.Port };
-        return new GatewayOptions
+        var options = new GatewayOptions
         {
             Port = address.Port,
             Token = invocation.Terminal.Environment.GetValueOrDefault(GatewayOptions.TokenVariable) is { Length: > 0 } token
@@ -75,6 +76,7 @@ internal static class GatewayCommand
                 ),
             Listening = actual => invocation.Terminal.Out.WriteLine($"Listening on {actual}"),
         };
+        return argument.WithMcp(invocation, options);
     }
 
     private static async Task<int> ServeAsync(Service service, GatewayOptions options, CancellationToken cancellationToken)

@@ -20,6 +20,7 @@ internal static class ServeCommand
         var command = new Command("serve", "Run a program's agents with a host and an authenticated HTTP API, on one SQLite file.")
         {
             program,
+            program.Mcp,
             urls,
             monitor,
         }

@@ -15,6 +15,8 @@ internal sealed class TestOperations(ProgramConnection program, ReleaseDefaults 
 
     private CoordinationTestHost Host => started ?? throw new InvalidOperationException("The first operation must be 'start'.");
 
+    private ScriptedCrashes Crashes => (ScriptedCrashes)Host.Services.GetRequiredService<ICallInterceptor>();
+
     public async Task<object?> ExecuteAsync(JsonElement message, CancellationToken cancellationToken)
     {
         switch (message.Text("op"))
@@ -35,6 +37,15 @@ internal sealed class TestOperations(ProgramConnection program, ReleaseDefaults 
             case "emitted":
                 await SettleAsync(cancellationToken);
                 return Host.Emitted(message.Text("event"));
+            case "shown":
+                await SettleAsync(cancellationToken);
+                return await Host.Runs.GetStateJsonAsync(RunOf(message), message.Text("name"), cancellationToken);
+            case "warnings":
+                await SettleAsync(cancellationToken);
+                var journal = await Host
+                    .Services.GetRequiredService<JournalReader>()
+                    .OfRunAsync(RunOf(message), -1, int.MaxValue, cancellationToken);
+                return journal.Where(record => record.Tool == JournalKind.WarningTool).Select(record => record.Detail).Distinct();
             case "modelRequests":
                 await SettleAsync(cancellationToken);
                 return models.RequestsOf(message.Text("backend"));
@@ -99,9 +110,15 @@ internal sealed class TestOperations(ProgramConnection program, ReleaseDefaults 
                 await Host.Runs.CancelAsync(RunOf(message), "test", cancellationToken: cancellationToken);
                 await SettleAsync(cancellationToken);
                 break;
+            case "crash":
+                Crashes.Add(message);
+                break;
             case "stop":
                 HasStopped = true;
+                var unreached = Crashes.Unreached;
                 await Host.DisposeAsync();
+                if (unreached is not null)
+                    throw new InvalidOperationException(unreached);
                 break;
             case var unknown:
                 throw new InvalidOperationException($"The test mode cannot do '{Text.Bounded(unknown, 50)}' now.");
@@ -116,7 +133,14 @@ internal sealed class TestOperations(ProgramConnection program, ReleaseDefaults 
             ReplayEveryStep = message.Value("replay").ValueKind != JsonValueKind.False,
         };
         return CoordinationTestHost.StartAsync(
-            coordination => models.AddTo(coordination.Services, message.Value("models")).AddStrictChecks().AddRemoteAgents(program),
+            coordination =>
+            {
+                models.AddTo(coordination.Services, message.Value("models")).AddStrictChecks().AddRemoteAgents(program);
+                coordination.Services.AddSingleton<ICallInterceptor, ScriptedCrashes>();
+                coordination.AddRuns(runs => runs.MaxDeadline = TimeSpan.FromDays(365));
+                if (message.TextOrNull("consensus") is { } file)
+                    coordination.AddConsensus(consensus => consensus.AddFile(file));
+            },
             options with
             {
                 Timeout = message.Duration("timeoutMs") ?? options.Timeout,
@@ -127,8 +151,10 @@ internal sealed class TestOperations(ProgramConnection program, ReleaseDefaults 
 
     private Task<RunHandle<JsonElement>> SubmitAsync(JsonElement message, CancellationToken cancellationToken)
     {
-        var (contract, input) = (RemoteContracts.Named(message.Text("contract")), message.Value("input"));
-        Action<PlanBuilder>? plan = message.Duration("withinMs") is { } time ? builder => builder.Within(time) : null;
+        var (contract, input) = (RemoteContracts.Of(message), message.Value("input"));
+        var plan = RunSettings.Of(message);
+        if (message.Duration("withinMs") is { } time)
+            plan += builder => builder.Within(time);
         return message.TextOrNull("conversation") is { } key
             ? Host.Runs.Conversation(contract, key, plan: plan).SendAsync(input, $"{Guid.NewGuid()}", options: null, cancellationToken)
             : Host.Runs.SubmitAsync(contract, input, options: null, plan, cancellationToken);

@@ -12,7 +12,11 @@ internal sealed class ServerAnnouncements(IServiceCollection services, IServiceP
     {
         foreach (var agent in provider.GetServices<AgentRegistration>())
         {
-            var names = ServersOf(agent.Class, []).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
+            var names = ServersOf(agent.Class, [])
+                .Concat(agent.Adapter.McpServers)
+                .Distinct(StringComparer.Ordinal)
+                .Order(StringComparer.Ordinal)
+                .ToList();
             if (names.Count > ServerPin.MaxServers)
             {
                 throw new InvalidOperationException(

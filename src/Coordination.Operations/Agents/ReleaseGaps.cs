@@ -40,6 +40,7 @@ internal static class ReleaseGaps
         (Host, new(0, 5), "admission limits"),
         (Host, new(0, 6), "callers' default values, and keeping what a reversal needs"),
         (Host, new(0, 6), "counting a failed voter as silent"),
+        (Host, new(0, 6), "keeping an agent from undoing its effects after a child run's pivot"),
     ];
 
     /// <summary>Lists the features that a process of this role and release does not enforce.</summary>

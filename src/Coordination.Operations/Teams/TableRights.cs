@@ -44,7 +44,7 @@ internal static class TableRights
         new("own_answer", "SELECT") { ForPeople = true },
         new("own_child_run", "SELECT") { ForPeople = true },
         new("own_ballot_record", "SELECT") { ForPeople = true },
-        new("coord_v1_agents", "SELECT (agent_type)"),
+        new("coord_v1_agents", "SELECT (agent_type, compensates)"),
         // A program checks whether the tables that it needs exist.
         new("__migrations_messaging", "SELECT"),
         new("__migrations_workers", "SELECT"),

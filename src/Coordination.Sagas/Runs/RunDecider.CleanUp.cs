@@ -38,7 +38,7 @@ internal sealed partial class RunDecider
         Update(step.Id, s => s with { CleanUp = cleanUp });
     }
 
-    /// <summary>Drops the clean-ups of the steps whose child runs have ended without acting.</summary>
+    /// <summary>Drops the clean-ups of the steps whose child runs have ended without acting, or have passed a pivot.</summary>
     private void ConfirmCleanUps()
     {
         foreach (var step in run.Steps.Where(step => step.CleanUp?.IsTentative is true && IsReadyForCleanUp(step)))
@@ -46,6 +46,19 @@ internal sealed partial class RunDecider
             var isNeeded = !EffectsOf(step, compensating: false).HasNotActed;
             Update(step.Id, s => s with { CleanUp = isNeeded ? s.CleanUp! with { IsTentative = null } : null });
         }
+
+        foreach (var step in run.Steps.Where(step => IsReadyForCleanUp(step) && EffectsOf(step, compensating: false).Undoes))
+            RespectPivots(step);
+    }
+
+    /// <summary>Keeps the effects of a step whose child run has passed a pivot. If that is in doubt, only an operator's request undoes them.</summary>
+    private void RespectPivots(StepState step)
+    {
+        var pivots = Found().Where(child => child.StepId == step.Id).Select(child => child.Pivot).ToList();
+        if (pivots.Contains(PivotState.Passed))
+            Update(step.Id, s => s with { CleanUp = null });
+        else if (pivots.Contains(PivotState.InDoubt) && step.UndoRequestedAfter is null)
+            Update(step.Id, s => s with { CleanUp = s.CleanUp! with { Stage = CleanUpStage.Held, PollAt = null } });
     }
 
     /// <summary>Schedules the next check of each clean-up that waits. A child run that ends brings the check forward.</summary>

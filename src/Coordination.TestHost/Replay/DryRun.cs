@@ -16,6 +16,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
 
     private readonly AgentRegistration agent;
     private readonly StepRecording step;
+    private readonly bool isCleanUp;
     private readonly MemoryJournal journal;
     private readonly SessionSettings settings;
     private EffectSession session = null!;
@@ -29,7 +30,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
     [SetsRequiredMembers]
     public DryRun(AgentRegistration agent, RunRecording run, StepRecording step, StepRecording? compensated, bool explains)
     {
-        (this.agent, this.step) = (agent, step);
+        (this.agent, this.step, isCleanUp) = (agent, step, compensated?.CleanUp is not null);
         Records = [.. step.Journal.Select(line => line.ToRecord(run.RunId, step.Id, line.Definition ?? agent.Definition))];
         // The clock stands where the step stopped, so its waits are still open.
         journal = new MemoryJournal(Records is [.., var last] ? new TestAgentContext.ClockFrom(last.At) : TimeProvider.System, Records);
@@ -67,7 +68,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
             Policy = ReplayPolicies.For(agent.Options.ChosenStrictReplay),
             KeepModelAnswers = agent.Options.KeepModelAnswers,
             ResponseFormatWithTools = agent.Options.ResponseFormatWithTools,
-            LoadStepJournal = compensated?.CleanUp is null
+            LoadStepJournal = compensated is null
                 ? null
                 : _ =>
                     Task.FromResult<IReadOnlyList<JournalRecord>>([
@@ -260,7 +261,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
         }
 
         await (
-            settings.LoadStepJournal is null
+            !isCleanUp
                 ? agent.Adapter.CompensateAsync(services!, input, undo.Output ?? default, this, stop)
                 : agent.Adapter.CleanUpAsync(services!, input, await session.EffectsToCleanUpAsync(), this, stop)
         );

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Workers;
 
@@ -25,7 +26,13 @@ public abstract partial class AgentContext
         return CallChildAsync(name, plan, identity: OmittedInput.RemovedFrom(plan), cancellationToken);
     }
 
-    private Task<RunInfo> CallChildAsync(string name, RunPlan plan, object identity, CancellationToken cancellationToken)
+    private Task<RunInfo> CallChildAsync(
+        string name,
+        RunPlan plan,
+        object identity,
+        CancellationToken cancellationToken,
+        bool checksCompensation = false
+    )
     {
         if (string.IsNullOrEmpty(name) || name.Length > 100 || name.Any(c => c is <= ' ' or > '~'))
         {
@@ -38,7 +45,12 @@ public abstract partial class AgentContext
             session.Policy.CallingChild(name);
             var request = new Request(RequestKind.ChildRun, name, ArgumentHash.Of(identity)) { IsKeyed = true };
             session.NoteCleanUp();
-            return session.ScheduleAsync(request, allocate: null, call => AwaitChildAsync(call, plan), cancellationToken);
+            return session.ScheduleAsync(
+                request,
+                allocate: null,
+                call => AwaitChildAsync(call, plan, checksCompensation),
+                cancellationToken
+            );
         }
 
         return StartAsync(name, plan, cancellationToken);
@@ -88,7 +100,7 @@ public abstract partial class AgentContext
     /// <param name="agent">The agent's contract.</param>
     /// <param name="input">The agent's input.</param>
     /// <param name="plan">
-    /// Sets the child run's deadline, budget or locks: <c>plan => plan.Locks("account/{/id}")</c>. A child run that has started keeps its settings.
+    /// Sets the child run's compensation, decision, locks or limits: <c>plan => plan.Locks("account/{/id}")</c>. A child run that has started keeps its settings.
     /// </param>
     /// <param name="cancellationToken">Stops waiting; the child run goes on.</param>
     /// <exception cref="ArgumentException">The plan cannot run, or <paramref name="plan"/> adds a step.</exception>
@@ -100,7 +112,17 @@ public abstract partial class AgentContext
         CancellationToken cancellationToken = default
     )
     {
-        var built = PlanBuilder.OneStep(agent, input, plan);
+        var hasChosen = false;
+        var built = PlanBuilder.OneStep(
+            agent,
+            input,
+            builder =>
+            {
+                plan?.Invoke(builder);
+                hasChosen = builder.HasChosenCompensation;
+            }
+        );
+        var checksCompensation = !hasChosen || built.Steps[0].Compensation is not null;
         // Version 1 has the identity of a call by name, so that waiting steps survive the conversion of such a call. The plan's settings
         // are no part of the identity, so a deployment may change them.
         var contract = agent.Name == $"{agent.AgentType}.v1" ? null : agent.Name;
@@ -110,7 +132,7 @@ public abstract partial class AgentContext
             input,
             contract,
         };
-        return TypedOutputAsync<TOutput>(name, CallChildAsync(name, built, identity, cancellationToken));
+        return TypedOutputAsync<TOutput>(name, CallChildAsync(name, built, identity, cancellationToken, checksCompensation));
     }
 
     private async Task<T> TypedOutputAsync<T>(string name, Task<RunInfo> child)
@@ -123,7 +145,7 @@ public abstract partial class AgentContext
             : await OutputAsync<T>(name, child);
     }
 
-    private async Task<RunInfo> AwaitChildAsync(PendingCall call, RunPlan plan)
+    private async Task<RunInfo> AwaitChildAsync(PendingCall call, RunPlan plan, bool checksCompensation)
     {
         var (name, scheduler) = (call.Request.Name, Session.Scheduler);
         lock (scheduler.Gate)
@@ -145,6 +167,11 @@ public abstract partial class AgentContext
             var run = await StartAsync(name, plan, call.Token);
             call.At = run.EndedAt;
             Session.NoteTurnChildRun(name, plan, run);
+            if (checksCompensation && call.Recorded is null)
+            {
+                await WarnOfCompensationAsync(name, plan.Steps[0], call.Token);
+            }
+
             return run.ReadBy(ClientChecks.Default, Session.WarnOrRefuse);
         }
         catch (RunFailure failure)
@@ -154,6 +181,37 @@ public abstract partial class AgentContext
             throw;
         }
     }
+
+    /// <summary>Warns if a completed child run and its agent disagree about compensation. The child runs of a compensation are never compensated.</summary>
+    private async Task WarnOfCompensationAsync(string name, PlanStep step, CancellationToken cancellationToken)
+    {
+        if (Calls is null || Session.Settings.Command.Compensating || ServicesIfAny?.GetService<CompensatingAgents>() is not { } registry)
+        {
+            return;
+        }
+
+        var agentType = step.Compensation?.AgentType ?? step.AgentType;
+        var (compensates, option) = (await registry.CompensatesAsync(agentType, cancellationToken), CompensateOption);
+        if (compensates is true && step.Compensation is null)
+        {
+            Session.Warn(
+                $"The agent '{agentType}' can undo its work, but the child run '{name}' stands if this run does not complete. "
+                    + $"Call it with {option.On}, or with {option.Off} if that is intended."
+            );
+        }
+        else if (compensates is false && step.Compensation is not null)
+        {
+            Session.Warn($"The child run '{name}' is called with {option.On}, but the agent '{agentType}' declares no way to undo it.");
+        }
+    }
+
+    /// <summary>How the agent's language asks for a child run's compensation, and declines it.</summary>
+    internal (string On, string Off) CompensateOption { get; set; } = ("plan => plan.Compensate()", "plan.Compensate(false)");
+
+    /// <summary>Submits a run that the step does not wait for, once.</summary>
+    internal virtual Task<Guid> SubmitAsync(RunPlan plan, SubmitOptions options, CancellationToken cancellationToken) =>
+        ServicesIfAny?.GetService<RunClient>()?.SubmitAsync(plan, options, cancellationToken)
+        ?? throw new NotSupportedException("This context cannot submit runs.");
 
     private async Task<T> OutputAsync<T>(string name, Task<RunInfo> child)
     {

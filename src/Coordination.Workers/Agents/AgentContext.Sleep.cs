@@ -22,6 +22,13 @@ public abstract partial class AgentContext
         }
 
         duration = duration > TimeSpan.Zero ? duration : TimeSpan.Zero;
+        if (!isTimeLimit && Session.Scheduler.Current.Scope.Replay.IsOver && Session.Journal.Now + duration > Session.Settings.RunDeadline)
+        {
+            Session.Warn(
+                $"A sleep ends after the run's deadline of {Session.Settings.RunDeadline:u}, so the run expires first. Start the run with a later deadline."
+            );
+        }
+
         return Session.SleepAsync(duration, isTimeLimit, cancellationToken);
     }
 

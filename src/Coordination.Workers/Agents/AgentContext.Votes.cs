@@ -31,6 +31,19 @@ public abstract partial class AgentContext
         ArgumentNullException.ThrowIfNull(question);
         // Two names of one value are one option; otherwise they would split the votes.
         string[] options = [.. Enum.GetValues<T>().Distinct().Select(value => value.ToString())];
+        return ChoiceAsync<T>(name, VoteAsync(name, policy, question, subject, options, cancellationToken));
+    }
+
+    /// <summary>Asks the voters to choose among options that are given by name.</summary>
+    internal Task<VoteOutput> VoteAsync(
+        string name,
+        string policy,
+        string question,
+        object? subject,
+        string[] options,
+        CancellationToken cancellationToken
+    )
+    {
         _ = StoredValue.Write(subject, "The vote's subject", WarnOrRefuse);
         var plan = VotePlan.Of(AgentType, policy, question, subject, options);
         var identity = new
@@ -40,14 +53,20 @@ public abstract partial class AgentContext
             subject,
             options,
         };
-        return ChoiceAsync<T>(name, CallChildAsync(name, plan, identity, cancellationToken));
+        return ResultOfVoteAsync(name, CallChildAsync(name, plan, identity, cancellationToken));
     }
 
-    private async Task<BallotChoice<T>> ChoiceAsync<T>(string name, Task<RunInfo> child)
-        where T : struct, Enum
+    private async Task<VoteOutput> ResultOfVoteAsync(string name, Task<RunInfo> child)
     {
         var output = await OutputAsync<VoteOutput>(name, child);
         Session.Failures.Inherit(name, (await child).Missing);
+        return output;
+    }
+
+    private static async Task<BallotChoice<T>> ChoiceAsync<T>(string name, Task<VoteOutput> vote)
+        where T : struct, Enum
+    {
+        var output = await vote;
         return new BallotChoice<T>
         {
             Choice =

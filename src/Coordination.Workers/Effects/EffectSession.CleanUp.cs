@@ -8,6 +8,19 @@ internal sealed partial class EffectSession
     /// <inheritdoc cref="EffectLedger.NoteCleanUp"/>
     public void NoteCleanUp() => ledger.NoteCleanUp();
 
+    /// <summary>Notes that the agent undoes its effects. The step then has a journal even without an effect, so its compensation can tell that from a lost one.</summary>
+    public void NoteUndoing()
+    {
+        if (!Resumed.Any(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.UndoesTool }))
+        {
+            journal.AddLater(journal.Decision(JournalKind.UndoesTool, ""));
+        }
+    }
+
+    /// <summary>Reads the effects of this session's step as they are now, with what operators have resolved.</summary>
+    public async Task<PerformedEffects> CurrentEffectsOfStepAsync() =>
+        await PerformedEffects.ReadAsync(await settings.LoadStepJournal!(settings.Stop), journal);
+
     /// <summary>Reads the effects that this session's clean-up must release.</summary>
     /// <exception cref="PermanentFailure">The step's journal is gone.</exception>
     public async Task<PerformedEffects> EffectsToCleanUpAsync()

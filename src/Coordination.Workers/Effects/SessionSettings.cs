@@ -30,6 +30,9 @@ internal sealed record SessionSettings
     /// <summary>Returns the pause duration: how long stops have paused the attempt, which extends its deadline.</summary>
     public Func<Task<TimeSpan>> PauseDurationAsync { get; init; } = () => Task.FromResult(TimeSpan.Zero);
 
+    /// <summary>When the run expires; null if that is unknown.</summary>
+    public DateTimeOffset? RunDeadline { get; init; }
+
     /// <summary>The deadline is the run's, not only this attempt's.</summary>
     public bool DeadlineIsOfRun { get; init; }
 
@@ -84,7 +87,10 @@ internal sealed record SessionSettings
     /// <summary>The agent's contract, if the command executes a step and the agent has a clean-up.</summary>
     public string? CleanedUpBy { get; init; }
 
-    /// <summary>Loads the journal of the step that a clean-up belongs to. Only a clean-up calls it.</summary>
+    /// <summary>Whether the agent has an <see cref="UndoList"/>. No call of it is the fallback of another one.</summary>
+    public bool UndoesEffects { get; init; }
+
+    /// <summary>Loads the journal of the step that a clean-up or a compensation belongs to.</summary>
     public Func<CancellationToken, Task<IReadOnlyList<JournalRecord>>>? LoadStepJournal { get; init; }
 
     /// <summary>Set while a test replays an exported step.</summary>

@@ -88,6 +88,11 @@ internal static class AgentInvocation
     )
     {
         var input = agent.Adapter.InputOf(command.Input, command.OmittedInput, context);
+        if (agent.Adapter.Undoes)
+        {
+            effects?.NoteUndoing();
+        }
+
         JsonElement output;
         try
         {

@@ -68,6 +68,7 @@ internal sealed class EffectSessions(
                 Worker = identity.Owner,
                 Deadline = claim.ClaimedAt + StepExecutor.Limit(claim.Command, claim.Envelope, claim.ClaimedAt),
                 PauseDurationAsync = () => stops.PauseDurationAsync(claim.Scopes + claim.PausedScopes, claim.ClaimedAt),
+                RunDeadline = claim.Envelope.Deadline,
                 DeadlineIsOfRun =
                     claim.Envelope.Deadline is { } end && end <= claim.ClaimedAt + TimeSpan.FromMilliseconds(claim.Command.TimeoutMs),
                 OutageAllowance = options.OutageAllowance,
@@ -87,6 +88,7 @@ internal sealed class EffectSessions(
                 TraceContent = attempt.Agent.Options.TraceContent,
                 LogEffectValues = options.LogEffectValues,
                 CleanedUpBy = claim.Command is ExecuteCommand && attempt.Agent.Adapter.CleansUp ? attempt.Agent.Contract : null,
+                UndoesEffects = attempt.Agent.Adapter.Undoes,
                 LoadStepJournal = token => records.LoadAsync(compensating: false, token),
                 Gates = [budget],
                 Spending = budget,

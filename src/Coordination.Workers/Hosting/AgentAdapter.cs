@@ -13,6 +13,15 @@ internal abstract class AgentAdapter
 
     public virtual bool CleansUp => false;
 
+    /// <summary>Whether an <see cref="UndoList"/> is the agent's compensation and its clean-up.</summary>
+    public virtual bool Undoes => false;
+
+    /// <summary>Whether it votes although its class is no <see cref="IVoter"/>.</summary>
+    public virtual bool Votes => false;
+
+    /// <summary>The pinned MCP servers that the agent uses, besides those that its constructor takes.</summary>
+    public virtual IEnumerable<string> McpServers => [];
+
     /// <summary>The schemas to announce; null if the adapter has no input and output types.</summary>
     public virtual ContractSchemas? Schemas => null;
 
@@ -39,6 +48,14 @@ internal abstract class AgentAdapter
         AgentContext context,
         CancellationToken cancellationToken
     ) => throw new NotSupportedException();
+
+    public virtual Task<VoteAnswer> VoteAsync(
+        IServiceProvider services,
+        Type voter,
+        VoteQuestion question,
+        AgentContext context,
+        CancellationToken cancellationToken
+    ) => ((IVoter)services.GetRequiredService(voter)).VoteAsync(question, context, cancellationToken);
 
     /// <summary>Whether a class has a clean-up for steps with this input.</summary>
     /// <exception cref="ArgumentException">Its clean-up takes another input, and would never be called.</exception>
@@ -81,7 +98,15 @@ internal abstract class AgentAdapter
         }
 
         var types = shapes[0].GetGenericArguments();
-        _ = HasCleanUp(agent, types[0]);
+        var hasReversal = HasCleanUp(agent, types[0]) || agent.IsAssignableTo(typeof(ICompensatingAgent<,>).MakeGenericType(types));
+        if (hasReversal && agent.IsAssignableTo(typeof(IUndoingAgent)))
+        {
+            throw new ArgumentException(
+                $"{agent.Name} implements IUndoingAgent, which is its compensation and its clean-up. Remove ICompensatingAgent and ICleanUpAgent.",
+                nameof(agent)
+            );
+        }
+
         return (AgentAdapter)Activator.CreateInstance(typeof(AgentAdapter<,,>).MakeGenericType(agent, types[0], types[1]))!;
     }
 
@@ -123,9 +148,11 @@ internal abstract class AgentAdapter
 internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
     where TAgent : class, IAgent<TInput, TOutput>
 {
-    public override bool Compensates => typeof(TAgent).IsAssignableTo(typeof(ICompensatingAgent<TInput, TOutput>));
+    public override bool Undoes => typeof(TAgent).IsAssignableTo(typeof(IUndoingAgent));
 
-    public override bool CleansUp { get; } = typeof(TAgent).IsAssignableTo(typeof(ICleanUpAgent<TInput>));
+    public override bool Compensates => Undoes || typeof(TAgent).IsAssignableTo(typeof(ICompensatingAgent<TInput, TOutput>));
+
+    public override bool CleansUp => Undoes || typeof(TAgent).IsAssignableTo(typeof(ICleanUpAgent<TInput>));
 
     public override ContractSchemas Schemas =>
         field ??= new()
@@ -165,6 +192,12 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
             );
         }
 
+        if (Undoes)
+        {
+            await UndoAsync(services, await context.Session.EffectsToCleanUpAsync(), context);
+            return;
+        }
+
         var typedInput = ReadInput(input, ReadRules.Strict);
         var typedOutput = ReadOutput(output);
         if (MemberMatch.Renaming(output, typeof(TOutput)) is { } notice)
@@ -182,7 +215,15 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
         PerformedEffects effects,
         AgentContext context,
         CancellationToken cancellationToken
-    ) => ((ICleanUpAgent<TInput>)Resolve(services)).CleanUpAsync(ReadInput(input, ReadRules.Strict), effects, context, cancellationToken);
+    ) =>
+        Undoes
+            ? UndoAsync(services, effects, context)
+            : ((ICleanUpAgent<TInput>)Resolve(services)).CleanUpAsync(
+                ReadInput(input, ReadRules.Strict),
+                effects,
+                context,
+                cancellationToken
+            );
 
     public override void Read(JsonElement input, bool validatesNested, JsonElement? output = null)
     {
@@ -195,6 +236,13 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
 
     protected override IReadOnlyList<CallerValue> CallerValuesOf(JsonElement input, JsonElement? omitted) =>
         CallerValues.Of(input, omitted, typeof(TInput));
+
+    private static Task UndoAsync(IServiceProvider services, PerformedEffects effects, AgentContext context)
+    {
+        var undo = new UndoList();
+        ((IUndoingAgent)Resolve(services)).Undo(undo);
+        return undo.RunAsync(effects, context);
+    }
 
     /// <summary>The caller may not need the member, so only strict checks refuse the output. Strict replay does too if the JSON lacks the member.</summary>
     private static void ReportLosses(IReadOnlyList<ValueLoss> losses, AgentContext context)

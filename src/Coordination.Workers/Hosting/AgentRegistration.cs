@@ -125,7 +125,7 @@ internal sealed partial class AgentRegistration : IClaimTaker
 
     public AgentAdapter Adapter { get; }
 
-    public bool Votes => Class.IsAssignableTo(typeof(IVoter));
+    public bool Votes => Adapter.Votes || Class.IsAssignableTo(typeof(IVoter));
 
     public Slots Slots { get; private set; }
 

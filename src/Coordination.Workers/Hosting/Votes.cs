@@ -2,7 +2,6 @@ using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Workers;
 
@@ -33,11 +32,7 @@ internal static class Votes
             );
         }
 
-        var answer = await ((IVoter)services.GetRequiredService(agent.Class)).VoteAsync(
-            VoteQuestion.Of(request),
-            context,
-            cancellationToken
-        );
+        var answer = await agent.Adapter.VoteAsync(services, agent.Class, VoteQuestion.Of(request), context, cancellationToken);
         if (answer is { Chooses: true } && request.Options.All(option => option.Name != answer.Choice))
         {
             context.Logger.VoteHasNoOption(agent.Type, command.BallotId, string.Join(", ", request.Options.Select(option => option.Name)));

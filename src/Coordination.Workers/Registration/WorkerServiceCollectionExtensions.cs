@@ -213,6 +213,7 @@ public static class WorkerServiceCollectionExtensions
         services.AddSingleton<ClaimStore>();
         services.AddSingleton<RunningAttempts>();
         services.AddSingleton<StepExecutor>();
+        services.AddSingleton<CompensatingAgents>();
         services.AddSingleton<Answers>();
         services.AddSingleton<JournalStore>();
         services.AddSingleton<JournalReader>();

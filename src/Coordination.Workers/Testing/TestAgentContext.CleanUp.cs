@@ -21,6 +21,21 @@ public sealed partial class TestAgentContext
     public async Task<TestAgentContext?> CleanUpAsync<TInput>(ICleanUpAgent<TInput> agent, TInput input)
     {
         ArgumentNullException.ThrowIfNull(agent);
+        return await ReverseAsync((effects, context) => agent.CleanUpAsync(input, effects, context, CancellationToken.None));
+    }
+
+    /// <summary>Undoes the effects of this step as a worker does. A second call is the next attempt, which replays the first.</summary>
+    /// <returns>The context of the undoing calls; null if the step has made no effect.</returns>
+    public async Task<TestAgentContext?> UndoAsync(IUndoingAgent agent)
+    {
+        ArgumentNullException.ThrowIfNull(agent);
+        var undo = new UndoList();
+        agent.Undo(undo);
+        return await ReverseAsync(undo.RunAsync);
+    }
+
+    private async Task<TestAgentContext?> ReverseAsync(Func<PerformedEffects, TestAgentContext, Task> reverse)
+    {
         if (!EffectHistory.Of(await journal.LoadAsync(CancellationToken.None)).Values.Any(PerformedEffects.MayHaveActed))
         {
             return null;
@@ -32,7 +47,7 @@ public sealed partial class TestAgentContext
             context.Runs[name] = run;
         }
 
-        await agent.CleanUpAsync(input, await context.Session.EffectsToCleanUpAsync(), context, CancellationToken.None);
+        await reverse(await context.Session.EffectsToCleanUpAsync(), context);
         return context;
     }
 

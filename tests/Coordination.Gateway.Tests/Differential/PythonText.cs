@@ -40,6 +40,23 @@ internal sealed class PythonText : SourceText
             case Form.Threaded:
                 Show($"ctx.read(\"{name}\", None, lambda: target.in_threads({n}))");
                 break;
+            case Form.Call:
+                Line(
+                    (n % 4) switch
+                    {
+                        0 => $"out.append(await ctx.child({place}, \"child.v1\", {{}}, compensate=True, locks=[\"a\"]))",
+                        1 => $"out.append((await ctx.vote(\"=\" + {place}, \"days\", \"When?\", [\"Monday\", \"Friday\"])).choice)",
+                        2 => $"out.append(type(await ctx.start(\"child.v1\", {{\"act\": {place}}}, detached=True)).__name__)",
+                        _ => "ctx.show(\"out\", out)",
+                    }
+                );
+                break;
+            case Form.KeptLoop:
+                Line($"{name}_first, out[:] = await ctx.kept({place}, (0, out))");
+                Line($"for {name} in range({name}_first, 2):");
+                LoopBody(name, statement.Body);
+                Indented(() => Line($"await ctx.keep({place}, ({name} + 1, out))"));
+                break;
             case Form.Catch:
                 Line("try:");
                 Block(statement.Body);

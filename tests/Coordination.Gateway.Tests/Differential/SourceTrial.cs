@@ -43,7 +43,7 @@ internal sealed class SourceTrial(RemoteProgram host, string source, int seed = 
                     },
             };
             var crashPoint = seed % 3 > 0 && random.Next(4) == 0 ? random.Next(8) : -1;
-            using var execution = new Execution(Configure(settings), Journal, new World(), crashPoint);
+            using var execution = new Execution(Configure(settings), Journal, new World(), crashPoint) { EndOfChild = EndOf };
             var output = Task.Run(() => host.ExecuteAsync("differential", new Input(source, ledger, "durable"), execution));
             await Task.WhenAny(output).WaitAsync(TimeSpan.FromSeconds(60));
             var end = output.Exception?.InnerException ?? execution.Session.Failures.Concealed;
@@ -57,6 +57,10 @@ internal sealed class SourceTrial(RemoteProgram host, string source, int seed = 
                 return (null, end);
         }
     }
+
+    /// <summary>The name of a vote has an equals sign.</summary>
+    private static RunInfo EndOf(string child) =>
+        child.Contains('=') ? TestAgentContext.Voted(DayOfWeek.Monday) : TestAgentContext.Completed("child", "done");
 
     private static Outcome Read(string json) => JsonSerializer.Deserialize<Outcome>(json, JsonSerializerOptions.Web)!;
 

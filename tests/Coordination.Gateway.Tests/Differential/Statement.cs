@@ -23,9 +23,15 @@ internal enum Form
 
     /// <summary>A read whose function waits for a thread or a timer, under a time limit.</summary>
     Threaded,
+
+    /// <summary>A child run with settings, a vote, a detached run or a shown value.</summary>
+    Call,
     Catch,
     Finally,
     Loop,
+
+    /// <summary>A loop with a checkpoint after each round.</summary>
+    KeptLoop,
     Tenant,
 
     /// <summary>Each statement of the body is a branch.</summary>
@@ -39,8 +45,18 @@ internal enum Form
 /// <param name="Handler">Those of its <c>catch</c> or <c>finally</c>.</param>
 internal sealed record Statement(Form Form, int N, Statement[] Body, Statement[] Handler)
 {
-    private static readonly Form[] Leaves = [Form.Act, Form.Act, Form.Act, Form.Read, Form.Retried, Form.Threaded];
-    private static readonly Form[] Blocks = [Form.Catch, Form.Catch, Form.Finally, Form.Loop, Form.Tenant, Form.Parallel, Form.Parallel];
+    private static readonly Form[] Leaves = [Form.Act, Form.Act, Form.Act, Form.Read, Form.Retried, Form.Threaded, Form.Call];
+    private static readonly Form[] Blocks =
+    [
+        Form.Catch,
+        Form.Catch,
+        Form.Finally,
+        Form.Loop,
+        Form.KeptLoop,
+        Form.Tenant,
+        Form.Parallel,
+        Form.Parallel,
+    ];
 
     public static Statement Of(Form form, int n = 0, params Statement[] body) => new(form, n, body, []);
 

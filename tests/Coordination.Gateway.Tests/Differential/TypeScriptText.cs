@@ -38,6 +38,25 @@ internal sealed class TypeScriptText : SourceText
             case Form.Threaded:
                 Show($"ctx.read('{name}', null, () => target.afterTimer({n}))");
                 break;
+            case Form.Call:
+                Line(
+                    (n % 4) switch
+                    {
+                        0 => $"out.push(await ctx.child({place}, 'child.v1', {{}}, {{ compensate: true, locks: ['a'] }}))",
+                        1 => $"out.push((await ctx.vote('=' + {place}, 'days', 'When?', ['Monday', 'Friday'])).choice)",
+                        2 => $"out.push(typeof (await ctx.start('child.v1', {{ act: {place} }}, {{ detached: true }})))",
+                        _ => "ctx.show('out', out)",
+                    }
+                );
+                break;
+            case Form.KeptLoop:
+                Line($"const {name}_kept = await ctx.kept({place}, {{ first: 0, out: [...out] }})");
+                Line($"out.splice(0, out.length, ...{name}_kept.out)");
+                Line($"for (let {name} = {name}_kept.first; {name} < 2; {name}++) {{");
+                LoopBody(name, statement.Body);
+                Indented(() => Line($"await ctx.keep({place}, {{ first: {name} + 1, out }})"));
+                Line("}");
+                break;
             case Form.Catch:
                 Braced("try {", statement.Body, "} catch (error) {");
                 Indented(() => Line($"if (!(error instanceof {Caught[n % Caught.Length]})) throw error"));

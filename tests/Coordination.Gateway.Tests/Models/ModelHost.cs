@@ -48,7 +48,10 @@ internal sealed class ModelHost : IAsyncDisposable
     {
         var (host, output) = (new ModelHost(), TextWriter.Synchronized(Console.Error));
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(90));
-        host.program = await ProgramConnection.OpenAsync(new GatewayOptions { Command = command, Output = output.WriteLine }, limit.Token);
+        var options = new GatewayOptions { Command = command, Output = output.WriteLine };
+        if (Sdk.Frameworks.ContainsValue(command))
+            options = McpRequests.WithLockFile(options, await Parity.MailServer.LockFile);
+        host.program = await ProgramConnection.OpenAsync(options, limit.Token);
         var variables = new Dictionary<string, string>
         {
             ["COORDINATION_MODEL_MAIN_URL"] = $"{server ?? host.Endpoint}",

@@ -8,6 +8,9 @@ namespace Coordination.Gateway.Tests.Models;
 public sealed class When_a_framework_calls_tools(ModelHosts hosts) : IClassFixture<ModelHosts>
 {
     private static readonly AgentContract<Job, string> Clerk = new("clerk");
+    private static readonly AgentContract<Job, string> Mailer = new("mailer");
+
+    public static TheoryData<string> FrameworkNames => [.. Sdk.Frameworks.Keys];
 
     public static MatrixTheoryData<string, bool> Frameworks => new(Sdk.Frameworks.Keys, [false, true]);
 
@@ -55,6 +58,23 @@ public sealed class When_a_framework_calls_tools(ModelHosts hosts) : IClassFixtu
 
         await host.Test.RunToEndAsync(run, Token);
         host.Requests[^1].ToolCalls.ShouldHaveSingleItem().Result.ShouldBe(EffectFunction.Rejected);
+    }
+
+    [Theory]
+    [MemberData(nameof(FrameworkNames))]
+    public async Task A_pinned_MCP_tool_is_approved_and_called_once(string framework)
+    {
+        using var target = new Parity.Target();
+        var send = Reply.ToolCall("mail_send", $"{new JsonObject { ["port"] = target.Port, ["to"] = "room 900" }}");
+        var host = await hosts.OfAsync(Sdk.Frameworks[framework], request => request.ToolCalls is [] ? send : Reply.Text("Done."));
+        var run = await host.Test.Runs.SubmitAsync(Mailer, new(Streams: false), cancellationToken: Token);
+
+        await AnswerAsync(host, run, approves: true);
+
+        (await host.Test.RunToEndAsync(run, Token)).Value.ShouldBe("Done.");
+        target.Acts.ShouldBe(["mail room 900"]);
+        host.Requests[0].Tools.ShouldHaveSingleItem().Schema!["properties"]!.AsObject().Select(one => one.Key).ShouldBe(["port", "to"]);
+        host.Requests[^1].ToolCalls.ShouldHaveSingleItem().Result.ShouldBe("sent to room 900");
     }
 
     private static ToolCallItem LookUp(int order) => new("look_up", $"{new JsonObject { ["order"] = order }}");

@@ -72,9 +72,7 @@ internal sealed class Trial(int seed, Hops hops)
         var op = node.Op switch
         {
             Op.Model or Op.Stream => Op.Read,
-            Op.Submit => Op.Act,
             Op.AskBlocking => Op.Ask,
-            Op.KeptLoop => Op.Loop,
             Op.Run or Op.ForEach => Op.All,
             var same => same,
         };
@@ -122,11 +120,15 @@ internal sealed class Trial(int seed, Hops hops)
         if (end is InputRequiredException question && (question.ResumeAfter is null || random.Next(2) == 0))
             answers[question.QuestionId] = JsonSerializer.SerializeToElement(world.Act(question.QuestionId, question.Question));
         foreach (var child in world.Children.Where(child => child.Value is null && random.Next(2) == 0))
-            world.Children[child.Key] = TestAgentContext.Completed("child", $"v{world.Next()}") with { EndedAt = journal.Now };
+            world.Children[child.Key] = EndOf(child.Key) with { EndedAt = journal.Now };
         sent.Add($"m{sent.Count}");
         journal.Messages.Add(new NewMessage(Guid.Empty, sent[^1], $"n{random.Next(3)}", "\"\""), journal.Now);
         journal.Skipped += TimeSpan.FromHours(random.Next(2) * 3);
     }
+
+    /// <summary>The name of a vote has an equals sign.</summary>
+    private RunInfo EndOf(string child) =>
+        child.Contains('=') ? TestAgentContext.Voted(DayOfWeek.Monday) : TestAgentContext.Completed("child", $"v{world.Next()}");
 
     private SessionSettings Settings(int holds) =>
         RemoteProgram.Settings(epoch) with

@@ -42,6 +42,49 @@ internal static class Code_of_the_manual
         }
     }
 
+    internal static class Sagas
+    {
+        public sealed record Trip(string City);
+
+        public interface IHotel
+        {
+            Task BookAsync(string key, CancellationToken cancellationToken);
+
+            Task CancelAsync(string key, CancellationToken cancellationToken);
+        }
+
+        public static class Agents
+        {
+            public static AgentContract<Trip, bool> Flights { get; } = new("flights");
+
+            public static AgentContract<Trip, bool> Bank { get; } = new("bank");
+        }
+
+        public sealed class TripAgent(IHotel hotel) : IAgent<Trip, bool>, IUndoingAgent
+        {
+            public async Task<bool> ExecuteAsync(Trip order, AgentContext context, CancellationToken token)
+            {
+                await context.CallAsync("flight", Agents.Flights, order, plan => plan.Compensate(), token);
+                await context.Effect("room", EffectClass.Keyed, order, hotel.BookAsync);
+                return await context.CallAsync("pay", Agents.Bank, order, plan => plan.Pivot(), token);
+            }
+
+            public void Undo(UndoList undo) =>
+                undo.Add("room", EffectClass.Idempotent, (booked, _, token) => hotel.CancelAsync(booked.Key, token));
+        }
+
+        public enum Verdict
+        {
+            Pay,
+            Deny,
+        }
+
+        public static async Task PayAsync(AgentContract<Trip, bool> payer, Trip claim, AgentContext context, CancellationToken token)
+        {
+            await context.CallAsync("pay", payer, claim, plan => plan.Decision("claims", "Pay?", allow: Verdict.Pay), token);
+        }
+    }
+
     internal static class Operating
     {
         public static void Monitor(WebApplicationBuilder builder)

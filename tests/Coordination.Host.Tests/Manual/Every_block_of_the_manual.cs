@@ -91,6 +91,23 @@ public sealed partial class Every_block_of_the_manual
             .Select(block => $"{block.Place} is in no test: put it into {nameof(Code_of_the_manual)}, or into one that runs it")
             .ShouldBeEmpty();
 
+    [Fact]
+    public void Of_an_SDK_in_a_guide_to_coordination_stands_in_a_test()
+    {
+        string[] pages = ["sagas", "consensus", "child-runs", "mcp-tools"];
+        string[] folders = ["sdks/python/tests", "sdks/typescript/tests", "tests/Coordination.Gateway.Tests/programs"];
+        var files = folders.SelectMany(folder =>
+            Directory.EnumerateFiles(Path.Combine(ManualBlock.Root, folder), "*", SearchOption.AllDirectories)
+        );
+        var tested = Bare(string.Concat(files.Where(file => Path.GetExtension(file) is ".py" or ".ts").Select(File.ReadAllText)));
+
+        ManualBlock
+            .All.Where(block => block.Mark is "python" or "ts" && pages.Any(page => block.Page == $"docs/guides/{page}.md"))
+            .Where(block => block.Text.Split("\n\n").Any(part => !tested.Contains(Bare(part), StringComparison.Ordinal)))
+            .Select(block => $"{block.Place} is in no test")
+            .ShouldBeEmpty();
+    }
+
     private static readonly Lazy<string> Compiled = new(() =>
         string.Join(
             '\n',

@@ -39,6 +39,10 @@ internal sealed class Execution : AgentContext, IEffectJournal, IDisposable
 
     public IServiceProvider? Services { get; init; }
     private protected override IServiceProvider? ServicesIfAny => Services;
+
+    /// <summary>Ends each child run at once, by its name; null lets the test end them.</summary>
+    public Func<string, RunInfo>? EndOfChild { get; init; }
+
     public bool HasCrashed => death.IsCancellationRequested;
     public string[] Text => string.Concat(text).Split(';', StringSplitOptions.RemoveEmptyEntries);
     DateTimeOffset IEffectJournal.Now => journal.Now;
@@ -100,6 +104,19 @@ internal sealed class Execution : AgentContext, IEffectJournal, IDisposable
             _ = death.CancelAsync();
     }
 
+    internal override Task<Guid> SubmitAsync(RunPlan plan, SubmitOptions options, CancellationToken cancellationToken) =>
+        CurrentStep.OnceAsync(
+            "submission",
+            plan,
+            async id =>
+            {
+                await CurrentStep.FlushAsync();
+                await world.ActAsync($"{id}", plan.Steps[0].Input!.Value.GetProperty("act").GetString()!);
+                return id!.Value;
+            },
+            cancellationToken
+        );
+
     private protected override void Append(string text, string name) => this.text.Enqueue(text);
 
     private protected override Task<BudgetLeft> ReadBudgetAsync(CancellationToken cancellationToken) =>
@@ -110,7 +127,7 @@ internal sealed class Execution : AgentContext, IEffectJournal, IDisposable
         Suspension.ThrowIfRaised();
         await Session.FlushAsync();
         world.Act(name, name.Replace(':', ' ').Replace('=', ' '));
-        if (world.Children.GetOrAdd(name, (RunInfo?)null) is { } end)
+        if (world.Children.GetOrAdd(name, EndOfChild?.Invoke(name)) is { } end)
             return end;
         await Suspension.IdleAsync(new Wait.ChildRuns([name]), TimeSpan.Zero, cancellationToken);
         throw Suspension.Raise(SuspendSignal.ForChildRun(name));

@@ -47,7 +47,7 @@ internal static class Agents
             )
             .AddAIAgent<Hosted>(TypeOf(Channel.Hosted), agent => agent.KeepModelAnswers = installation.KeepsAnswers == Channel.Hosted);
 
-    /// <summary>The clean-up of all agents. It learns only from the step's effects what it must release.</summary>
+    /// <summary>The clean-up of the conversational agents. It learns only from the step's effects what it must release.</summary>
     private abstract class Releaser<TInput>(Outside outside) : ICleanUpAgent<TInput>
     {
         protected Outside Outside => outside;
@@ -66,18 +66,34 @@ internal static class Agents
         }
     }
 
-    private sealed class Payer(Outside outside) : Releaser<AskWithMedium>(outside), IAgent<AskWithMedium, Reply>
+    private sealed class Payer(Outside outside) : IAgent<AskWithMedium, Reply>, IUndoingAgent
     {
+        private Outside Outside => outside;
+
+        public void Undo(UndoList undo) =>
+            undo.Add(
+                Tools.Reserve,
+                EffectClass.Idempotent,
+                (reserved, _, token) =>
+                    outside.ReleaseAsync(Wish.Parse(reserved.Arguments<JsonElement>().GetProperty("wish").GetString()!), token)
+            );
+
         public async Task<Reply> ExecuteAsync(AskWithMedium input, AgentContext context, CancellationToken cancellationToken)
         {
             var wish = Wish.Parse(input.Prompt);
-            if (wish.Reserves)
+            // Both have the request's marker, so an erasure must reach them.
+            context.Show("request", input.Prompt);
+            if (context.Kept("reserved", "") == "" && wish.Reserves)
+            {
                 await context.Effect(
                     Tools.Reserve,
                     EffectClass.Keyed,
                     new { wish = input.Prompt },
                     (_, token) => Outside.ReserveAsync(wish, token)
                 );
+                await context.KeepAsync("reserved", input.Prompt);
+            }
+
             if (await MayAsync(Fate.WaitsBeforePaying, Fate.FailsBeforePaying))
             {
                 try

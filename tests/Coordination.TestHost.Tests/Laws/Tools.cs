@@ -35,7 +35,7 @@ internal static class Tools
     public static Target TargetOf(string tool) =>
         tool.StartsWith(Pay, StringComparison.Ordinal) ? Target.Bank
         : tool.StartsWith(Reserve, StringComparison.Ordinal) ? Target.Stock
-        : tool.StartsWith(Release, StringComparison.Ordinal) ? Target.Returns
+        : tool.StartsWith(Release, StringComparison.Ordinal) || tool.StartsWith("undo-", StringComparison.Ordinal) ? Target.Returns
         : Target.Mailer;
 
     public static List<AITool> Of(AgentContext context, Outside outside, Build build)

@@ -3,6 +3,7 @@
 Declare agents with `agent`, and execute them with `serve`. The module `coordination.client` starts and follows runs.
 """
 
+from ._runs import BallotChoice
 from ._serve import serve
 from ._version import __version__
 from .agents import Agent, AgentOptions, agent
@@ -22,17 +23,26 @@ from .errors import (
     PermanentFailure,
     TransientFailure,
 )
+from .mcp import McpResult, McpTool
+from .settings import Budget, Calls, ChildSettings, Decision, Retry, RunSettings
+from .voting import Argument, Veto, Vote, VoteQuestion, Voter, voter
 
 __all__ = [
     "Agent",
     "AgentOptions",
+    "Argument",
     "Backend",
+    "BallotChoice",
+    "Budget",
     "BudgetLeft",
+    "Calls",
     "ChildRunFailure",
+    "ChildSettings",
     "Context",
     "Contract",
     "Conversation",
     "CoordinationError",
+    "Decision",
     "EffectClass",
     "EffectFailure",
     "EffectOptions",
@@ -40,12 +50,20 @@ __all__ = [
     "GatewayError",
     "Happened",
     "InvalidRequest",
+    "McpResult",
+    "McpTool",
     "Message",
     "Model",
     "PastEffect",
     "PermanentFailure",
     "Probe",
+    "Retry",
+    "RunSettings",
     "TransientFailure",
+    "Veto",
+    "Vote",
+    "VoteQuestion",
+    "Voter",
     "__version__",
     "agent",
     "contract",
@@ -53,4 +71,5 @@ __all__ = [
     "model",
     "serve",
     "tool",
+    "voter",
 ]

@@ -32,6 +32,9 @@ _PLACES = {
     "effect": "an effect's arguments",
     "read": "a read's arguments",
     "child": "a child run's input",
+    "start": "a run's input",
+    "vote": "a vote",
+    "mcp": "a tool's arguments",
     "send": "a message",
     "ask": "a question",
     "return": "the output",
@@ -176,7 +179,7 @@ class Scope:
         advances: bool = True,
     ) -> Pending:
         """Make a request without waiting for its result."""
-        is_wait = op in ("ask", "sleep", "child") or (op == "receive" and members.get("timeoutMs"))
+        is_wait = op in ("ask", "sleep", "child", "vote") or (op == "receive" and members.get("timeoutMs"))
         if is_wait and running_time_limits():
             raise mistake(
                 f"ctx.{op} can suspend the step, which ends `asyncio.timeout` and `wait_for`. Use `ctx.timeout`."

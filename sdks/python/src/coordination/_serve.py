@@ -4,24 +4,34 @@ import asyncio
 import os
 import signal
 import sys
-from collections.abc import Iterable
-from contextlib import suppress
-from typing import Any, NoReturn
+from collections.abc import Callable, Iterable
+from contextlib import AbstractAsyncContextManager, nullcontext, suppress
+from typing import Any, NoReturn, TypeAlias
 
 from ._command import HOW_TO_GET_THE_COMMAND
 from ._forks import detach_forks
 from ._loop import ActivationLoop
-from ._worker import Worker
-from .agents import Agent
+from ._worker import Served, Worker
 from .backends import Backend
 from .errors import GatewayError
 
+Lifespan: TypeAlias = Callable[[], AbstractAsyncContextManager[object]]
 
-def serve(agents: Iterable[Agent[Any, Any]], *, backends: Iterable[Backend] = (), defaults: str | None = None) -> None:
-    """Execute the agents' steps until the gateway stops. Call it on the main thread, outside an event loop.
+
+def serve(
+    agents: Iterable[Served],
+    *,
+    backends: Iterable[Backend] = (),
+    defaults: str | None = None,
+    lifespan: Lifespan | None = None,
+) -> None:
+    """Serve agents and voters until the gateway stops. Call it on the main thread, outside an event loop.
 
     `defaults` names the release whose defaults the program wants, such as "0.6". It overrides the setting
     `Coordination:Defaults`.
+
+    `lifespan` returns an asynchronous context manager, which is entered on the agents' event loop before the first
+    step, and left after a graceful stop. Open connection pools in it.
 
     SIGTERM and SIGINT ask the gateway to drain. If the gateway dies, the process exits at once with code 1.
     If there is no gateway, or it refuses the agents, the process exits with code 2.
@@ -31,13 +41,13 @@ def serve(agents: Iterable[Agent[Any, Any]], *, backends: Iterable[Backend] = ()
     handlers = {number: signal.getsignal(number) for number in (signal.SIGTERM, signal.SIGINT)}
     try:
         with asyncio.Runner(loop_factory=ActivationLoop) as runner:
-            runner.run(_serve(worker, handlers))
+            runner.run(_serve(worker, handlers, lifespan or nullcontext))
     except GatewayError as error:
         print(error, file=sys.stderr)
         raise SystemExit(2) from None
 
 
-async def _serve(worker: Worker, handlers: dict[signal.Signals, Any]) -> None:
+async def _serve(worker: Worker, handlers: dict[signal.Signals, Any], lifespan: Lifespan) -> None:
     address, token = os.environ.get("COORDINATION_GATEWAY"), os.environ.get("COORDINATION_GATEWAY_TOKEN")
     if not address or not token:
         raise GatewayError(
@@ -45,7 +55,12 @@ async def _serve(worker: Worker, handlers: dict[signal.Signals, Any]) -> None:
             "`coordination gateway -- python FILE`, or set COORDINATION_GATEWAY and COORDINATION_GATEWAY_TOKEN. "
             f"If you lack that command: {HOW_TO_GET_THE_COMMAND}"
         )
-    await worker.connect(address, token)
+    async with lifespan():
+        await worker.connect(address, token)
+        await _run(worker, handlers)
+
+
+async def _run(worker: Worker, handlers: dict[signal.Signals, Any]) -> None:
     loop = asyncio.get_running_loop()
 
     def drain(*_: object) -> None:

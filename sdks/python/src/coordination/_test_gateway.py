@@ -11,8 +11,8 @@ from typing import Any
 
 from ._command import HOW_TO_GET_THE_COMMAND, find_command
 from ._loop import ActivationLoop
-from ._worker import Worker
-from .agents import Agent
+from ._serve import Lifespan
+from ._worker import Served, Worker
 from .errors import GatewayError
 
 _LISTENING = "Listening on "
@@ -22,12 +22,13 @@ _EXIT_SECONDS = 10
 class GatewayProcess:
     """Serves the agents to a gateway in test mode, and exchanges the test's messages with it."""
 
-    def __init__(self, agents: Sequence[Agent[Any, Any]], defaults: str | None) -> None:
+    def __init__(self, agents: Sequence[Served], defaults: str | None, lifespan: Lifespan, mcp: str | None) -> None:
+        self._lifespan = lifespan
         self._agents = agents
         self._defaults = defaults
         self._token = secrets.token_hex(32)
         self._process = subprocess.Popen(
-            [find_command(), "gateway", "--test", "--listen", "127.0.0.1:0"],
+            [find_command(), "gateway", "--test", "--listen", "127.0.0.1:0", *(["--mcp", mcp] if mcp else [])],
             env={**os.environ, "COORDINATION_GATEWAY_TOKEN": self._token},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
@@ -86,9 +87,10 @@ class GatewayProcess:
 
     async def _serve(self, address: str) -> None:
         worker = Worker(self._agents, defaults=self._defaults, on_message=self._receive)
-        await worker.connect(address, self._token)
-        self._connected.set_result((asyncio.get_running_loop(), worker))
-        await worker.run()
+        async with self._lifespan():
+            await worker.connect(address, self._token)
+            self._connected.set_result((asyncio.get_running_loop(), worker))
+            await worker.run()
 
     def _receive(self, message: dict[str, Any]) -> None:
         if message["type"] == "tested":

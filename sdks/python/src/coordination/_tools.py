@@ -75,7 +75,7 @@ def _wrap(
         async def call(message: JsonObject) -> Json:
             whole = own.bind_partial()
             whole.arguments.update(arguments | {_KEY: message.get("key")})
-            result = await _call(function, whole)
+            result = await call_function(function, whole)
             return _results.written(result) if current_scope().has_new_defaults else dump(result)
 
         # Release 0.5 recorded an injected argument that is JSON, and a stored step must replay with equal arguments.
@@ -104,7 +104,8 @@ def _unbound(function: Callable[..., object]) -> Callable[..., object]:
     return _unbound(function.func) if isinstance(function, functools.partial) else function
 
 
-async def _call(function: Callable[..., object], arguments: inspect.BoundArguments) -> object:
+async def call_function(function: Callable[..., object], arguments: inspect.BoundArguments) -> object:
+    """Call a function of the user's. A plain `def` runs in a thread."""
     if inspect.iscoroutinefunction(function):
         return await function(*arguments.args, **arguments.kwargs)
     job = asyncio.ensure_future(asyncio.to_thread(function, *arguments.args, **arguments.kwargs))

@@ -5,7 +5,7 @@ import json
 import logging
 import time
 from collections.abc import Callable, Iterable
-from typing import Any
+from typing import Any, TypeAlias
 
 from . import _defaults, _hooks
 from ._command import HOW_TO_GET_THE_COMMAND
@@ -17,6 +17,9 @@ from ._version import __version__
 from .agents import Agent
 from .backends import Backend
 from .errors import GatewayError
+from .voting import Voter
+
+Served: TypeAlias = Agent[Any, Any] | Voter[Any]
 
 PROTOCOL = 2
 
@@ -33,23 +36,24 @@ class Worker:
 
     def __init__(
         self,
-        agents: Iterable[Agent[Any, Any]],
+        agents: Iterable[Served],
         *,
         backends: Iterable[Backend] = (),
         defaults: str | None = None,
         on_message: Callable[[JsonObject], None] | None = None,
     ) -> None:
-        self._agents: dict[str, Agent[Any, Any]] = {}
+        self._agents: dict[tuple[str, str | None], Served] = {}
         for agent in agents:
-            if not isinstance(agent, Agent):
+            if not isinstance(agent, Agent | Voter):
                 raise TypeError(f'{agent!r} is not an agent. Decorate it with @agent("NAME.v1").')
-            if self._agents.setdefault(agent.contract.name, agent) is not agent:
-                raise ValueError(f"Two agents have the contract {agent.contract.name}.")
+            key = _key_of(agent._announcement())
+            if self._agents.setdefault(key, agent) is not agent:
+                raise ValueError(f"Two agents have the contract {key[0]}.")
         self._backends = list(backends)
         self._defaults = _defaults.choose(defaults)
         self._on_message = on_message
         for agent in self._agents.values():
-            _check_input(agent, is_refused=self._defaults not in (None, _defaults.ORIGINAL))
+            _check_input(agent._announcement(), is_refused=self._defaults not in (None, _defaults.ORIGINAL))
         self._scopes: dict[int, Scope] = {}
 
     async def connect(self, address: str, token: str) -> None:
@@ -64,7 +68,8 @@ class Worker:
             "sdk": f"python {__version__}",
             "defaults": self._defaults,
             "knownDefaults": list(_defaults.KNOWN),
-            "agents": [agent._announcement() for agent in self._agents.values()],
+            "agents": [agent._announcement() for agent in self._agents.values() if isinstance(agent, Agent)],
+            "voters": [voter._announcement() for voter in self._agents.values() if isinstance(voter, Voter)],
             "backends": [backend._announcement() for backend in self._backends],
         }
         self._reader, self._writer = await _open(address)
@@ -149,7 +154,7 @@ class Worker:
     async def _start(self, message: JsonObject) -> Json:
         # If the agent blocks the loop, the gateway must know that this step is not one of those that wait behind it.
         self.send({"type": "started", "scope": message["scope"]})
-        return await self._agents[message["contract"]]._run(message)
+        return await self._agents[_key_of(message)]._run(message)
 
     def _new_scope(self, message: JsonObject, start: JsonObject) -> Scope:
         scope = self._scopes[message["scope"]] = Scope(message["scope"], start, self._write)
@@ -160,11 +165,16 @@ class Worker:
         scope.close()
 
 
-def _check_input(agent: Agent[Any, Any], *, is_refused: bool) -> None:
-    kind = agent._announcement().get("inputSchema", {}).get("type")
+def _key_of(named: JsonObject) -> tuple[str, str | None]:
+    """Several agent types may serve a contract that has a name of its own."""
+    return named["contract"], named.get("agentType")
+
+
+def _check_input(agent: JsonObject, *, is_refused: bool) -> None:
+    kind = agent.get("inputSchema", {}).get("type")
     if kind in ("string", "number", "integer", "boolean", "array"):
         problem = (
-            f"The input of {agent.contract.name} is of the JSON type {kind}, but every run's input is an object. "
+            f"The input of {agent['contract']} is of the JSON type {kind}, but every run's input is an object. "
             "Make it a field of a Pydantic model or a dataclass."
         )
         if is_refused:

@@ -3,18 +3,20 @@
 import inspect
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, Generic, TypeAlias, TypedDict, TypeVar, Unpack, get_type_hints
+from typing import Any, Generic, Literal, TypeAlias, TypedDict, TypeVar, Unpack, get_type_hints
 
 from pydantic import ValidationError
 
-from . import _values
+from . import _runs, _tools, _values
 from ._failures import InvalidInput
 from ._json import Duration, Json, JsonObject, adapter, dump, faults, load, members, milliseconds, schema_of
 from ._recorded import dump_for_reader, load_recorded
+from ._scope import current_scope
 from .context import Context
 from .contracts import Contract
 from .effects import EffectClass, PastEffect
 from .errors import PermanentFailure
+from .settings import Calls
 
 In = TypeVar("In")
 Out = TypeVar("Out")
@@ -22,6 +24,7 @@ Out = TypeVar("Out")
 Execution: TypeAlias = Callable[[In, Context], Awaitable[Out]]
 Compensation: TypeAlias = Callable[[In, Out, Context], Awaitable[None]]
 CleanUp: TypeAlias = Callable[[In, list[PastEffect], Context], Awaitable[None]]
+Undo = TypeVar("Undo", bound=Callable[[PastEffect, str], object])
 
 
 class AgentOptions(TypedDict, total=False):
@@ -38,6 +41,9 @@ class AgentOptions(TypedDict, total=False):
     contact: str
     purpose: str
     tools: Mapping[str, EffectClass]
+    calls: Calls
+    mcp: Sequence[str]
+    """The pinned MCP servers that the agent calls."""
 
 
 class Agent(Generic[In, Out]):
@@ -49,14 +55,32 @@ class Agent(Generic[In, Out]):
         self._options = options
         self._compensation: Compensation[In, Out] | None = None
         self._clean_up: CleanUp[In] | None = None
+        self._undo: dict[str, tuple[str, Callable[[PastEffect, str], object]]] = {}
 
     def __repr__(self) -> str:
         return f"<Agent {self.contract.name}>"
 
+    def undo(self, effect: str, effect_class: Literal["idempotent", "keyed", "irreversible"]) -> Callable[[Undo], Undo]:
+        """Declare the function that undoes the effects of this name. It gets the effect and its own idempotency key.
+
+        If the step does not complete, or is compensated, the engine undoes its effects in reverse order. Each call is
+        an effect of the given class. Only an idempotent one is made for an effect that is still in doubt.
+        """
+        if not isinstance(effect, str) or effect in self._undo:
+            raise TypeError(f"An undo of {self.contract.name} needs the name of an effect that has no other undo.")
+
+        def declare(function: Undo) -> Undo:
+            if len(inspect.signature(function).parameters) < 2:
+                raise TypeError(f"The undo of {effect!r} must take the effect and an idempotency key.")
+            self._undo[effect] = (effect_class, function)
+            return function
+
+        return declare
+
     def compensate(self, function: Compensation[In, Out]) -> Compensation[In, Out]:
         """Declare the function that undoes a completed step when its run fails. It gets the input and the output.
 
-        It runs only for a plan's step that has a compensation, and never for `ctx.child`.
+        It runs for a child run that was called with `compensate=True`, and for a plan's step that has a compensation.
         """
         self._compensation = function
         return function
@@ -67,45 +91,43 @@ class Agent(Generic[In, Out]):
         return function
 
     def _announcement(self) -> JsonObject:
-        contract, options = self.contract, self._options
+        contract = self.contract
+        if self._undo and (self._compensation or self._clean_up):
+            raise TypeError(f"The undo of {contract.name} is its compensation and its clean-up. Remove those two.")
         return members(
-            contract=contract.name,
+            **_runs.callee(contract),
             inputSchema=contract.input_schema or schema_of(contract.input) or None,
             outputSchema=contract.output_schema or schema_of(contract.output, "serialization") or None,
             compensates=self._compensation is not None,
             cleansUp=self._clean_up is not None,
-            concurrency=options.get("concurrency"),
-            definition=options.get("definition"),
-            continuesFrom=dump(options.get("continues_from")),
-            retryUnknown=options.get("retry_unknown"),
-            keepModelAnswers=options.get("keep_model_answers"),
-            keepPrompts=options.get("keep_prompts"),
-            waitInPlaceMs=milliseconds(options.get("wait_in_place")),
-            owner=options.get("owner"),
-            contact=options.get("contact"),
-            purpose=options.get("purpose"),
-            tools=dump(options.get("tools")),
+            undo={effect: effect_class for effect, (effect_class, _) in self._undo.items()} or None,
+            **_option_members(self._options),
         )
 
     async def _run(self, start: JsonObject) -> Json:
+        start["undone"] = self._undo.keys()
+        context = start["context"] = Context(start)
+        if start["method"] == "undo":
+            return await current_scope().open("undo", {}, functions={"call": self._undo_one}).result()
         try:
             value = load_recorded(start.get("input"), self.contract.input)
         except ValidationError as error:
             raise InvalidInput(faults(error)) from None
-        context = start["context"] = Context(start)
         match start["method"]:
             case "execute":
                 return self._written(await self.function(value, context))
             case "compensate" if self._compensation:
                 await self._compensation(value, load(start.get("output"), self.contract.output), context)
             case "cleanUp" if self._clean_up:
-                effects = load(start.get("effects") or [], list[PastEffect])
-                for effect in effects:
-                    effect.result = _values.restore(effect.result)
-                await self._clean_up(value, effects, context)
+                await self._clean_up(value, list(map(_past_effect, start.get("effects") or [])), context)
             case method:
                 raise PermanentFailure(f"The agent {self.contract.name} has no function for {method}.")
         return None
+
+    async def _undo_one(self, call: JsonObject) -> None:
+        effect = _past_effect(call["value"])
+        function = self._undo[effect.tool][1]
+        await _tools.call_function(function, inspect.signature(function).bind(effect, call["key"]))
 
     def _written(self, output: Out) -> Json:
         kind: Any = self.contract.output
@@ -114,6 +136,30 @@ class Agent(Generic[In, Out]):
         except ValidationError as error:
             message = f"The output of {self.contract.name} does not fit its type: {faults(error)}"
             raise PermanentFailure(message, "CONTRACT_INVALID") from None
+
+
+def _past_effect(described: JsonObject) -> PastEffect:
+    effect: PastEffect = load(described, PastEffect)
+    effect.result = _values.restore(effect.result)
+    return effect
+
+
+def _option_members(options: AgentOptions) -> JsonObject:
+    return members(
+        concurrency=options.get("concurrency"),
+        definition=options.get("definition"),
+        continuesFrom=dump(options.get("continues_from")),
+        retryUnknown=options.get("retry_unknown"),
+        keepModelAnswers=options.get("keep_model_answers"),
+        keepPrompts=options.get("keep_prompts"),
+        waitInPlaceMs=milliseconds(options.get("wait_in_place")),
+        owner=options.get("owner"),
+        contact=options.get("contact"),
+        purpose=options.get("purpose"),
+        tools=dump(options.get("tools")),
+        calls=options["calls"]._json() if "calls" in options else None,
+        mcp=dump(options.get("mcp")),
+    )
 
 
 def agent(

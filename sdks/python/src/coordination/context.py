@@ -1,23 +1,26 @@
 """What an agent can ask of the engine."""
 
-from collections.abc import Awaitable, Callable, Coroutine, Iterator
+from collections.abc import Awaitable, Callable, Collection, Coroutine, Iterable, Iterator, Mapping
 from contextlib import AbstractAsyncContextManager, contextmanager
 from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack, overload
 from uuid import UUID
 
-from . import _effects, _models, _results, _timeout, _tools
+from . import _effects, _models, _results, _runs, _timeout, _tools, _values
 from ._awaits import must_await
 from ._failures import number_of
 from ._json import Duration, JsonObject, dump, members, milliseconds, reading_schemas, return_type, schema_of
 from ._recorded import dump_for_reader, load_recorded
+from ._runs import BallotChoice, Option
 from ._scope import AFTER, SCOPE, current_scope
 from ._unrecorded import IS_ALLOWED
 from .contracts import Contract
 from .conversation import Conversation
 from .effects import EffectClass, EffectOptions, Happened, Probe
 from .errors import Failure, PermanentFailure
+from .mcp import McpResult, McpTool, _tools_of
+from .settings import ChildSettings, RunSettings, _settings_json
 
 if TYPE_CHECKING:
     from .agents import Agent
@@ -44,7 +47,7 @@ class BudgetLeft:
     tokens: int | None
 
 
-@must_await("effect", "read", "ask", "child", "send", "receive", "sleep")
+@must_await("effect", "read", "ask", "child", "start", "vote", "mcp", "send", "receive", "sleep", "keep")
 class Context:
     """One execution of a step. What it returns is recorded, and a replay gets the same values in the same order.
 
@@ -58,7 +61,7 @@ class Context:
         self.root_run_id = UUID(start["rootRunId"])
         self.step_id: str = start["stepId"]
         self.attempt: int = start["attempt"]
-        self.agent_type: str = start["contract"].rpartition(".v")[0]
+        self.agent_type: str = start.get("agentType") or start["contract"].rpartition(".v")[0]
         self.tenant: str = start["tenant"]
         self.deadline = datetime.fromisoformat(start["deadline"]) if start.get("deadline") else None
         self.fencing_token: int | None = start.get("fencingToken")
@@ -188,9 +191,11 @@ class Context:
         request = {"tool": _effects.tool_members(name, effect_class, options)} | _effects.arguments(args)
         flags = {"probe": probe is not None or None, "decision": decision or None}
         annotated = return_type(function)
-        functions = {"call": _effects.calling(name, function, returns or annotated, takes_key=True)}
+        # An undo does not know the declared type, so its effect's result is recorded with its class.
+        kind = Any if name in self._start.get("undone", ()) else returns or annotated
+        functions = {"call": _effects.calling(name, function, kind, takes_key=True)}
         if probe:
-            functions["probe"] = _effects.probing(probe, returns or annotated)
+            functions["probe"] = _effects.probing(probe, kind)
         result = await current_scope().open("effect", request | flags, functions=functions).result()
         with _results.after_effect():
             return _results.read(result, returns, annotated)
@@ -312,27 +317,111 @@ class Context:
         return value
 
     @overload
-    async def child(self, name: str, agent: "Agent[In, T] | Contract[In, T]", input: In) -> T: ...
-    @overload
-    async def child(self, name: str, agent: str, input: object, *, returns: type[T]) -> T: ...
-    @overload
-    async def child(self, name: str, agent: str, input: object) -> Any: ...
     async def child(
-        self, name: str, agent: "Agent[Any, Any] | Contract[Any, Any] | str", input: object, *, returns: Any = Any
+        self, name: str, agent: "Agent[In, T] | Contract[In, T]", input: In, **settings: Unpack[ChildSettings]
+    ) -> T: ...
+    @overload
+    async def child(
+        self, name: str, agent: str, input: object, *, returns: type[T], **settings: Unpack[ChildSettings]
+    ) -> T: ...
+    @overload
+    async def child(self, name: str, agent: str, input: object, **settings: Unpack[ChildSettings]) -> Any: ...
+    async def child(
+        self,
+        name: str,
+        agent: "Agent[Any, Any] | Contract[Any, Any] | str",
+        input: object,
+        *,
+        returns: Any = Any,
+        **settings: Unpack[ChildSettings],
     ) -> Any:
         """Start a child run once per name, and wait durably for its output. The agent may be in any language.
 
+        A deployment may change the settings, and a child run that has started keeps its own.
+
         Raises:
-            ChildRunFailure: The run has not completed.
+            ChildRunFailure: The run has not completed, or its decision was not to allow it.
         """
-        if not isinstance(agent, str):
-            contract = agent if isinstance(agent, Contract) else agent.contract
-            agent, returns = contract.name, contract.output
-        expected = members(outputSchemas=reading_schemas(returns))
+        contract = _runs.contract_of(agent, returns)
+        returns = contract.output
+        more = members(outputSchemas=reading_schemas(returns), settings=_settings_json(settings, ChildSettings))
         output = await current_scope().request(
-            "child", name=name, contract=agent, input=_effects.stable(input), **expected
+            "child", name=name, **_runs.callee(contract), input=_effects.stable(input), **more
         )
         return load_recorded(output, returns)
+
+    async def start(
+        self,
+        agent: "Agent[In, Any] | Contract[In, Any] | str",
+        input: In,
+        *,
+        detached: bool = False,
+        key: str | None = None,
+        **settings: Unpack[RunSettings],
+    ) -> UUID:
+        """Start a run once, and return its id without waiting for it.
+
+        Args:
+            agent: Its agent, in any language.
+            input: Its input.
+            detached: Whether it goes on if this run is cancelled. It inherits this run's budgets in any case.
+            key: An idempotency key. The same key gives the same run, also in another step.
+            settings: See `RunSettings`.
+        """
+        request = _runs.callee(_runs.contract_of(agent)) | {"input": _effects.stable(input), "detached": detached}
+        return UUID(
+            await current_scope().request("start", **request, key=key, settings=_settings_json(settings, RunSettings))
+        )
+
+    async def vote(
+        self, name: str, policy: str, question: str, options: Iterable[Option], *, subject: object = None
+    ) -> BallotChoice[Option]:
+        """Ask the voters of a policy to choose among strings or an enum's members, and wait durably for the ballot.
+
+        The result authorizes no effect. For that, call a child run with a `Decision`.
+
+        Raises:
+            ChildRunFailure: The host has refused the ballot, for example because it does not know the policy.
+        """
+        return await _runs.vote(name, policy, question, options, subject)
+
+    async def mcp(
+        self,
+        server: str,
+        tool: str,
+        arguments: Mapping[str, Any] | None = None,
+        *,
+        repetition: int = 0,
+        decision: bool = False,
+    ) -> McpResult:
+        """Call a pinned MCP tool as an effect. Equal writes of a step are one call, unless `repetition` differs."""
+        options = members(args=arguments and _effects.stable(arguments), repetition=repetition, decision=decision)
+        return McpResult.model_validate(await current_scope().request("mcp", server=server, tool=tool, **options))
+
+    async def mcp_tools(
+        self,
+        server: str,
+        *,
+        approval: bool | Collection[str] = False,
+        assignee: str | None = None,
+        decision: bool = False,
+    ) -> list[McpTool]:
+        """Return a pinned MCP server's tools for a framework. A person approves the calls of those in `approval`."""
+        return await _tools_of(server, approval, assignee, decision)
+
+    async def kept(self, name: str, default: T) -> T:
+        """Return the step's last checkpoint of this name, or the default. A replay skips the calls before that one."""
+        found = await current_scope().request("kept", name=name)
+        value: T = default if found is None else _values.restore(found["value"])
+        return value
+
+    async def keep(self, name: str, value: object) -> None:
+        """Save a checkpoint of up to 64 KB. It must have all that later code needs of the earlier calls."""
+        await current_scope().request("keep", name=name, value=_values.record(value))
+
+    def show(self, name: str, value: object) -> None:
+        """Publish a value of up to 64 KB, which callers and the monitor read while the run goes on or waits."""
+        current_scope().notify("show", name=name, value=_effects.stable(value))
 
     async def send(
         self,

@@ -7,8 +7,11 @@ from enum import Enum
 from typing import Any, Generic, Literal, TypeAlias, TypedDict, TypeVar
 from uuid import UUID
 
-from ._json import Duration
+from pydantic import ValidationError
+
+from ._json import Duration, dump, load
 from .contracts import Model
+from .errors import PermanentFailure
 
 T = TypeVar("T")
 
@@ -58,7 +61,7 @@ class Probe(Enum):
 
 
 class PastEffect(Model):
-    """An effect that a clean-up may have to undo."""
+    """An effect that has succeeded or is in doubt. Its arguments are plain JSON."""
 
     tool: str
     major: int = 1
@@ -66,3 +69,21 @@ class PastEffect(Model):
     in_doubt: bool = False
     arguments: Any = None
     result: Any = None
+
+    def arguments_as(self, kind: type[T]) -> T:
+        """Return the arguments in their type."""
+        try:
+            value: T = load(self.arguments, kind)
+        except ValidationError:
+            # The journal has arguments that are no object in the member `value`.
+            if not isinstance(self.arguments, dict) or self.arguments.keys() != {"value"}:
+                raise
+            value = load(self.arguments["value"], kind)
+        return value
+
+    def result_as(self, kind: type[T]) -> T:
+        """Return the result in its type. An effect in doubt has none."""
+        if self.in_doubt:
+            raise PermanentFailure(f"The effect {self.tool!r} is in doubt, so it has no result. Use its key.")
+        value: T = load(dump(self.result), kind)
+        return value

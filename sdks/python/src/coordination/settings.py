@@ -106,7 +106,7 @@ _CLASSES: dict[str, type[Budget | Retry | Decision]] = {"budget": Budget, "retry
 def _settings_json(settings: RunSettings, known: type[RunSettings]) -> JsonObject | None:
     written: JsonObject = {}
     for name, value in members(**settings).items():
-        if name not in known.__optional_keys__:
+        if name not in known.__annotations__:
             hint = " It is an option of the agent." if name == "calls" else ""
             raise TypeError(f"This run has no setting {name!r}.{hint}")
         if name in _DURATIONS:

@@ -1,17 +1,22 @@
 """Tests agents on the real engine, with a temporary database, scripted models and a clock that skips."""
 
 from collections.abc import Mapping, Sequence
+from contextlib import nullcontext
 from dataclasses import asdict, dataclass, field
+from os import PathLike, fspath
 from types import TracebackType
-from typing import Any, Generic, Self, TypeVar, overload
+from typing import Any, Generic, Literal, Self, TypeVar, Unpack, overload
 
-from . import _defaults
+from . import _defaults, _runs
 from ._json import Duration, dump, load, milliseconds
 from ._recorded import dump_for_reader
+from ._serve import Lifespan
 from ._test_gateway import GatewayProcess
+from ._worker import Served
 from .agents import Agent
 from .contracts import Contract, In, Out
 from .errors import CoordinationError
+from .settings import RunSettings, _settings_json
 
 __all__ = [
     "Embeddings",
@@ -106,20 +111,28 @@ class TestHost:
     `defaults` names the release whose defaults the host has: give it what you give `serve`.
     `models` has the replies of each backend, in their order; no provider is called. With `replay`, each step is
     replayed when it completes or is suspended, and a difference fails the test. `timeout` limits the real time of
-    each call. The command `coordination` must be on the PATH, or its path in COORDINATION_BIN.
+    each call. `consensus` is the file of voters and policies, and `mcp` the lock file of MCP servers, which are really
+    called. `lifespan` is that of `serve`. The command `coordination` must be on the PATH, or its path in
+    COORDINATION_BIN.
     """
 
     __test__ = False
 
     def __init__(
         self,
-        agents: Sequence[Agent[Any, Any]],
+        agents: Sequence[Served],
         *,
         defaults: str | None = None,
         models: Mapping[str, Sequence[Reply]] | None = None,
         replay: bool = True,
         timeout: Duration = 60,
+        consensus: str | PathLike[str] | None = None,
+        mcp: str | PathLike[str] | None = None,
+        lifespan: Lifespan | None = None,
     ) -> None:
+        self._consensus = None if consensus is None else fspath(consensus)
+        self._mcp = None if mcp is None else fspath(mcp)
+        self._lifespan = lifespan or nullcontext
         self._agents = agents
         self._defaults = _defaults.choose(defaults)
         self._scripts = {backend: _script(replies) for backend, replies in (models or {}).items()}
@@ -128,9 +141,15 @@ class TestHost:
         self._gateway: GatewayProcess | None = None
 
     def __enter__(self) -> Self:
-        self._gateway = GatewayProcess(self._agents, self._defaults)
+        self._gateway = GatewayProcess(self._agents, self._defaults, self._lifespan, self._mcp)
         try:
-            self._ask("start", models=self._scripts, replay=self._replay, timeoutMs=self._timeout_ms)
+            self._ask(
+                "start",
+                models=self._scripts,
+                replay=self._replay,
+                timeoutMs=self._timeout_ms,
+                consensus=self._consensus,
+            )
         except BaseException:
             self._close(has_stopped=False)
             raise
@@ -154,9 +173,10 @@ class TestHost:
         input: In,
         *,
         within: Duration | None = None,
+        **settings: Unpack[RunSettings],
     ) -> Run[Out]:
         """Start a run. `within` replaces its deadline of seven days."""
-        return self._submit(agent, input, withinMs=milliseconds(within))
+        return self._submit(agent, input, withinMs=milliseconds(within), settings=_settings_json(settings, RunSettings))
 
     def turn(self, agent: Agent[In, Out] | Contract[In, Out], key: str, input: In) -> Run[Out]:
         """Send a turn to the conversation with this key."""
@@ -182,6 +202,24 @@ class TestHost:
         """Request the run's cancellation."""
         self._ask("cancel", runId=run.id)
 
+    def crash_at(self, name: str, when: Literal["before", "after"] = "after") -> None:
+        """Let the worker crash at the next call of this effect, read or tool: before its function, or after it.
+
+        The step resumes as it does in production. An undo has the name `undo-NAME`. The test fails if no call gets
+        there.
+        """
+        self._ask("crash", name=name, when=when)
+
+    def shown(self, run: Run[Any], name: str, kind: type[T]) -> T | None:
+        """Wait until the engine is idle, and return the value that the run shows under this name."""
+        found = self._ask("shown", runId=run.id, name=name)
+        value: T | None = None if found is None else load(found, kind)
+        return value
+
+    def warnings(self, run: Run[Any]) -> list[str]:
+        """Wait until the engine is idle, and return the warnings of the run's own steps."""
+        return list(self._ask("warnings", runId=run.id))
+
     def run_to_end(self, run: Run[Out]) -> Out:
         """Skip time until the run has ended, and return its output. Raise RunFailed unless it has completed."""
         output: Out = load(self._ask("runToEnd", runId=run.id), run.output_type)
@@ -202,8 +240,8 @@ class TestHost:
         return list(self._ask("modelRequests", backend=backend))
 
     def _submit(self, agent: Agent[In, Out] | Contract[In, Out], input: In, **members: object) -> Run[Out]:
-        contract = agent.contract if isinstance(agent, Agent) else agent
-        run_id = self._ask("submit", contract=contract.name, input=dump_for_reader(input, contract.input), **members)
+        contract = _runs.contract_of(agent)
+        run_id = self._ask("submit", **_runs.callee(contract), input=dump_for_reader(input, contract.input), **members)
         return Run(run_id, contract.output)
 
     def _ask(self, op: str, **members: object) -> Any:

@@ -19,7 +19,7 @@ internal sealed class EffectCalls(
     /// <summary>The maximum size of a tool's arguments that the journal stores, in bytes.</summary>
     public const int MostArgs = 64 * 1024;
 
-    private readonly DecisionGate decisions = new(journal, failures);
+    private readonly DecisionGate decisions = new(settings.Command, journal, failures);
     private readonly OncePerGate oncePer = new(settings, journal, failures);
     private readonly BackendGate backends = new(settings, models, failures, suspension);
     private readonly CallOutcomes outcomes = new(settings, journal, ledger, failures);

@@ -136,7 +136,8 @@ internal sealed class RepeatedReversals(SessionSettings settings, StepJournal jo
             .Any(record => record is { Kind: JournalKind.Decision, Tool: StepFailures.MissingSaid } && record.Code == known.Code);
 
     private bool HasActedAfter(RequestState failure) =>
-        history
+        !settings.UndoesEffects
+        && history
             .InScope(failure.Request.Scope)
             .Any(later =>
                 later.Number > failure.CompletedAfter
@@ -146,7 +147,8 @@ internal sealed class RepeatedReversals(SessionSettings settings, StepJournal jo
             );
 
     private bool HasActedAfter(JournalRecord failure, EffectState? own) =>
-        ledger
+        !settings.UndoesEffects
+        && ledger
             .Resumed.SkipWhile(record => !ReferenceEquals(record, failure))
             .Any(record =>
                 record is { Kind: JournalKind.Decision, Tool: JournalKind.ReversingChildTool, Code: null }

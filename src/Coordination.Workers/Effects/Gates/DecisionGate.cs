@@ -1,9 +1,10 @@
+using System.Text.Json;
 using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
 /// <summary>Refuses an effect with a tier unless a ballot's decision allows exactly this effect.</summary>
-internal sealed class DecisionGate(StepJournal journal, StepFailures failures) : ICallGate
+internal sealed class DecisionGate(StepCommand command, StepJournal journal, StepFailures failures) : ICallGate
 {
     public async ValueTask<GateVerdict> AdmitAsync(PlannedCall call, CancellationToken cancellationToken)
     {
@@ -21,7 +22,24 @@ internal sealed class DecisionGate(StepJournal journal, StepFailures failures) :
 
         var admission = await journal.AdmitAsync(call.Intent, cancellationToken);
         call.Redeems = admission.Redeems;
-        return admission.Refusal is null ? GateVerdict.Admitted : new GateVerdict.Refuse(await DeniedAsync(call.Intent, admission.Refusal));
+        return admission.Refusal is null
+            ? GateVerdict.Admitted
+            : new GateVerdict.Refuse(await DeniedAsync(call.Intent, admission.Refusal + DifferenceFromInput(call.Intent)));
+    }
+
+    /// <summary>The ballot before a step has decided on its input, which a default value or a conversion in the agent may have changed.</summary>
+    private string DifferenceFromInput(EffectIntent intent)
+    {
+        if (command is not ExecuteCommand { Decision: not null, Input: var input })
+        {
+            return "";
+        }
+
+        var arguments = JsonElement.Parse(intent.Args);
+        return
+            ValueLoss.Differences(input, arguments, "").Concat(ValueLoss.Differences(arguments, input, "")).FirstOrDefault() is { } pointer
+            ? $" The arguments differ from the step's input at '{Text.Bounded(pointer, 100)}'."
+            : "";
     }
 
     /// <summary>Builds the failure for a decision that another effect consumed concurrently.</summary>

@@ -23,7 +23,7 @@ from typing import Any, NamedTuple
 import httpx
 from pydantic import BaseModel, Field, SecretStr, ValidationError, field_validator
 
-from coordination import Context, EffectFailure, PermanentFailure, agent, serve
+from coordination import BallotChoice, Context, EffectFailure, PermanentFailure, agent, serve
 
 TENANT = ContextVar("tenant", default="nobody")
 HTTP = httpx.AsyncClient(trust_env=False)
@@ -186,6 +186,24 @@ class Direct:
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(0)
+
+    async def child(self, *call: object, **settings: object) -> str:
+        return "done"
+
+    async def vote(self, name: str, policy: str, question: str, options: list[str]) -> BallotChoice[str]:
+        return BallotChoice(options[0], "DECIDED", uuid.UUID(int=0))
+
+    async def start(self, *call: object, **settings: object) -> uuid.UUID:
+        return uuid.UUID(int=0)
+
+    async def kept(self, name: str, default: object) -> object:
+        return default
+
+    async def keep(self, name: str, value: object) -> None:
+        pass
+
+    def show(self, name: str, value: object) -> None:
+        pass
 
 
 class Trial(BaseModel):

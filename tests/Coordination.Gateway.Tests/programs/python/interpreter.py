@@ -63,12 +63,13 @@ class Interpreter:
                 return await self.act(path, value, "actAtSecondCall")
             case "Fallback" | "Refusal":
                 return await self.fall_back(path, value, is_final=node.op == "Refusal")
-            case "Read" | "Now" | "Timeout" | "Record" | "Child" | "Ask":
+            case "Read" | "Now" | "Timeout" | "Record" | "Child" | "Submit" | "Ask":
                 return mix(value, self.saw(path, await self.observe(node, path, value)))
             case "NewId" | "Random" | "Budget" | "Receive" | "Check" | "Delay":
                 return await self.act(path + "a", mix(value, self.saw(path, await self.observe(node, path, value))))
             case "Publish":
                 self.ctx.publish(f"{path}{value};")
+                self.ctx.show("last", path + value)
                 self.ctx.emit("Tests:Note", {"text": path + value})
             case "Sleep":
                 await self.ctx.sleep(HOUR if node.n == 0 else 0.005)
@@ -103,8 +104,13 @@ class Interpreter:
             case "Receive" | "Check":
                 message = await ctx.receive(name, str, timeout=HOUR if node.op == "Receive" else None)
                 return message.id if message else ""
+            case "Submit":
+                return str(await ctx.start("child.v1", {"act": f"{path} {value}"}, detached=True))
+            case "Child" if len(path) % 2 == 0:
+                vote = await ctx.vote(f"{path}={value}", "days", "When?", ["Monday", "Friday"], subject=path)
+                return f"{vote.choice} {vote.ballot_id}"
             case "Child":
-                return await ctx.child(f"{path}:{value}", "child.v1", {"act": f"{path} {value}"}, returns=str)
+                return await ctx.child(f"{path}:{value}", "child.v1", {"act": f"{path} {value}"}, returns=str, compensate=True)
             case "Ask":
                 return await ctx.ask(name, f"{path} {value}", str)
             case "Record":
@@ -135,6 +141,8 @@ class Interpreter:
                 for turn in range(3):
                     value = await self.sequence(node, f"{path}t{turn}", value)
                 return value
+            case "KeptLoop":
+                return await self.kept_loop(node, path, value)
             case "All" if node.n == 0:
                 return mix(*await asyncio.gather(*map(branch, indexes)))
             case "All":
@@ -152,6 +160,17 @@ class Interpreter:
             case "ParallelTools":
                 return mix(*await asyncio.gather(*map(tool, indexes)))
         raise PermanentFailure(f"The interpreter does not know {node.op}.")
+
+    async def kept_loop(self, node: Node, path: str, value: str) -> str:
+        """A replay skips the turns before a checkpoint, so the checkpoint carries what they saw."""
+        state = await self.ctx.kept(path, {"turn": 0, "value": value, "seen": {}})
+        while state["turn"] < 3:
+            inner = Interpreter(self.job, self.ctx)
+            outcome = await inner.join(inner.sequence(node, f"{path}t{state['turn']}", state["value"]))
+            state = {"turn": state["turn"] + 1, "value": outcome.value, "seen": state["seen"] | outcome.seen}
+            await self.ctx.keep(path, state)
+        self.seen |= state["seen"]
+        return state["value"]
 
     async def sequence(self, node: Node, path: str, value: str) -> str:
         for index, part in enumerate(node.parts):

@@ -129,6 +129,12 @@ const direct = {
   effect: async (_name: string, _class: string, _args: unknown, call: (call: object) => unknown) => call({ key: `${keys++}` }),
   read: async (_name: string, _args: unknown, call: () => unknown) => call(),
   sleep: async () => {},
+  child: async () => 'done',
+  vote: async (_name: string, _policy: string, _question: string, options: string[]) => ({ choice: options[0] }),
+  start: async () => 'id',
+  kept: async (_name: string, otherwise: unknown) => otherwise,
+  keep: async () => {},
+  show: () => {},
 }
 
 const targets = new Map<string, Target>()

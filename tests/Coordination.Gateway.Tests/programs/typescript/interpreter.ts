@@ -63,6 +63,7 @@ class Interpreter {
       case 'Timeout':
       case 'Record':
       case 'Child':
+      case 'Submit':
       case 'Ask':
         return mix(value, this.saw(path, await this.observe(node, path, value)))
       case 'NewId':
@@ -74,6 +75,7 @@ class Interpreter {
         return this.act(path + 'a', mix(value, this.saw(path, await this.observe(node, path, value))))
       case 'Publish':
         this.ctx.publish(`${path}${value};`)
+        this.ctx.show('last', path + value)
         this.ctx.emit('Tests:Note', { text: path + value })
         return value
       case 'Sleep':
@@ -112,8 +114,14 @@ class Interpreter {
       case 'Receive':
       case 'Check':
         return (await ctx.receive(name, z.string(), node.op === 'Receive' ? { timeoutMs: HOUR } : {}))?.id ?? ''
-      case 'Child':
-        return ctx.child(`${path}:${value}`, 'child.v1', { act: `${path} ${value}` }, { returns: z.string() })
+      case 'Submit':
+        return ctx.start('child.v1', { act: `${path} ${value}` }, { detached: true })
+      case 'Child': {
+        if (path.length % 2)
+          return ctx.child(`${path}:${value}`, 'child.v1', { act: `${path} ${value}` }, { returns: z.string(), compensate: true })
+        const vote = await ctx.vote(`${path}=${value}`, 'days', 'When?', ['Monday', 'Friday'], { subject: path })
+        return `${vote.choice} ${vote.ballotId}`
+      }
       case 'Ask':
         return ctx.ask(name, `${path} ${value}`, z.string())
       case 'Record': {
@@ -144,6 +152,8 @@ class Interpreter {
       case 'Loop':
         for (let turn = 0; turn < 3; turn++) value = await this.sequence(node, `${path}t${turn}`, value)
         return value
+      case 'KeptLoop':
+        return this.keptLoop(node, path, value)
       case 'All': {
         const arms = indexes.map(index => branch(index))
         if (node.n === 1) await Promise.allSettled(arms)
@@ -165,6 +175,19 @@ class Interpreter {
       default:
         throw new PermanentFailure(`The interpreter does not know ${node.op}.`)
     }
+  }
+
+  /** A replay skips the turns before a checkpoint, so the checkpoint carries what they saw. */
+  async keptLoop(node: Node, path: string, value: string): Promise<string> {
+    let state = await this.ctx.kept(path, { turn: 0, value, seen: {} })
+    while (state.turn < 3) {
+      const inner = new Interpreter(this.job, this.ctx)
+      const outcome = await inner.join(inner.sequence(node, `${path}t${state.turn}`, state.value))
+      state = { turn: state.turn + 1, value: outcome.value, seen: { ...state.seen, ...outcome.seen } }
+      await this.ctx.keep(path, state)
+    }
+    Object.assign(this.seen, state.seen)
+    return state.value
   }
 
   async sequence(node: Node, path: string, value: string): Promise<string> {

@@ -21,4 +21,11 @@ async def clerk(job: shop.Job, ctx: Context) -> str:
     return str((await graph.ainvoke({"messages": [("user", "Refund me.")]}))["messages"][-1].content)
 
 
-serve([clerk])
+@agent("mailer.v1", mcp=["mail"])
+async def mailer(job: shop.Job, ctx: Context) -> str:
+    model = ChatOpenAI(model="first", **ctx.model("main", client="langchain_openai"))
+    graph = create_react_agent(model, [one.for_langchain() for one in await ctx.mcp_tools("mail", approval=["send"])])
+    return str((await graph.ainvoke({"messages": [("user", "Write.")]}))["messages"][-1].content)
+
+
+serve([clerk, mailer])

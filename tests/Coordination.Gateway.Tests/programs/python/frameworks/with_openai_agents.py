@@ -27,4 +27,11 @@ async def clerk(job: shop.Job, ctx: Context) -> str:
     return str(run.final_output)
 
 
-serve([clerk])
+@agent("mailer.v1", mcp=["mail"])
+async def mailer(job: shop.Job, ctx: Context) -> str:
+    model = agents.OpenAIResponsesModel("first", AsyncOpenAI(**ctx.model("main")))
+    tools = [tool.for_openai_agents() for tool in await ctx.mcp_tools("mail", approval=["send"])]
+    return str((await agents.Runner.run(agents.Agent(name="mailer", model=model, tools=tools), "Write.")).final_output)
+
+
+serve([clerk, mailer])

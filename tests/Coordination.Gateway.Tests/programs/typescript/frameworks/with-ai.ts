@@ -24,4 +24,9 @@ const clerk = agent('clerk.v1', { input: Job, keepPrompts: true }, async ({ stre
   return streams ? await streamText(request).text : (await generateText(request)).text
 })
 
-await serve([clerk])
+const mailer = agent('mailer.v1', { mcp: ['mail'] }, async (_, ctx) => {
+  const tools = await ctx.mcpTools('mail', { approval: ['send'] })
+  return (await generateText({ model: modelOf(format, ctx), prompt: 'Write.', maxOutputTokens: 50, stopWhen: stepCountIs(9), tools })).text
+})
+
+await serve([clerk, mailer])

@@ -24,4 +24,11 @@ const clerk = agent('clerk.v1', { input: Job, keepPrompts: true }, async ({ stre
   return result.finalOutput
 })
 
-await serve([clerk])
+const mailer = agent('mailer.v1', { mcp: ['mail'] }, async (_, ctx) => {
+  const pinned = await ctx.mcpTools('mail', { approval: ['send'] })
+  const tools = Object.values(pinned).map(one => tool({ ...one, strict: false }))
+  const model = new OpenAIResponsesModel(new OpenAI(ctx.model('main')), 'first')
+  return (await run(new Agent({ name: 'mailer', model, tools }), 'Write.')).finalOutput
+})
+
+await serve([clerk, mailer])

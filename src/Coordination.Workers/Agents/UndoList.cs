@@ -1,0 +1,113 @@
+using System.Runtime.ExceptionServices;
+using Coordination.Contracts;
+
+namespace Coordination.Workers;
+
+/// <summary>An agent that declares how to undo its effects. That is both its clean-up and its compensation.</summary>
+public interface IUndoingAgent
+{
+    /// <summary>Lists how to undo each kind of effect. The worker calls it only when it has a step to undo.</summary>
+    void Undo(UndoList undo);
+}
+
+/// <summary>The functions that undo an agent's effects, by the effects' names.</summary>
+public sealed class UndoList
+{
+    private const string Prefix = "undo-";
+    private const int MaxName = 95;
+
+    private readonly Dictionary<string, (EffectClass Class, Func<PerformedEffect, string, CancellationToken, Task> Undo)> entries = new(
+        StringComparer.Ordinal
+    );
+
+    internal UndoList() { }
+
+    /// <summary>Declares the function that undoes the effects with this name. Each of its calls is the effect <c>undo-NAME</c>.</summary>
+    /// <param name="tool">The name of the effects.</param>
+    /// <param name="effectClass">
+    /// The class of the undoing call: idempotent, keyed or irreversible. Only an idempotent one is made for an effect that is still in doubt.
+    /// </param>
+    /// <param name="undo">Gets the effect, and the idempotency key of the undoing call.</param>
+    /// <exception cref="ArgumentException">The name is invalid or was added before, or the class is another one.</exception>
+    public UndoList Add(string tool, EffectClass effectClass, Func<PerformedEffect, string, CancellationToken, Task> undo)
+    {
+        ArgumentNullException.ThrowIfNull(undo);
+        var problem =
+            string.IsNullOrWhiteSpace(tool) || tool.Length > MaxName ? $"needs a name of 1 to {MaxName} characters"
+            : effectClass is not (EffectClass.Idempotent or EffectClass.Keyed or EffectClass.Irreversible)
+                ? "must be idempotent, keyed or irreversible"
+            : !entries.TryAdd(tool, (effectClass, undo)) ? "is declared twice"
+            : null;
+        return problem is null
+            ? this
+            : throw new ArgumentException($"The undo of '{Text.Bounded(tool ?? "", 100)}' {problem}.", nameof(tool));
+    }
+
+    /// <summary>Undoes the effects, the last one first. A failure does not keep the others from being undone, and is thrown afterwards.</summary>
+    internal async Task RunAsync(PerformedEffects effects, AgentContext context)
+    {
+        WarnOfMisspelling(effects, context);
+        var owed = effects.All.Where(effect => entries.ContainsKey(effect.Tool)).Reverse().ToLookup(MustWait);
+        List<EffectFailure> failures = [];
+        foreach (var effect in owed[false])
+        {
+            await UndoAsync(effect, context, failures);
+        }
+
+        if (owed[true].Any())
+        {
+            var keys = owed[true].Select(effect => effect.Key).ToHashSet(StringComparer.Ordinal);
+            var current = (await context.Session.CurrentEffectsOfStepAsync()).All.Where(effect => keys.Contains(effect.Key)).ToList();
+            // Waiting for all of them gives every replay the same order.
+            if (current.Find(effect => effect.IsInDoubt) is { } open)
+            {
+                throw new PermanentFailure(
+                    $"The effect '{open.Tool}' may not have happened, so it was not undone. Resolve it, and run `coordination runs undo`.",
+                    ReasonCode.InDoubt
+                );
+            }
+
+            foreach (var effect in Enumerable.Reverse(current))
+            {
+                await UndoAsync(effect, context, failures);
+            }
+        }
+
+        if (failures is [var first, ..])
+        {
+            ExceptionDispatchInfo.Throw(first);
+        }
+    }
+
+    /// <summary>A call that is not idempotent, such as a refund, would be wrong if the effect has not happened.</summary>
+    private bool MustWait(PerformedEffect effect) => effect.IsInDoubt && entries[effect.Tool].Class != EffectClass.Idempotent;
+
+    private async Task UndoAsync(PerformedEffect effect, AgentContext context, List<EffectFailure> failures)
+    {
+        var (effectClass, undo) = entries[effect.Tool];
+        try
+        {
+            await context.Effect(
+                new EffectTool(Prefix + effect.Tool, effectClass) { Scope = ["key"] },
+                new { effect.Key },
+                (key, token) => undo(effect, key, token)
+            );
+        }
+        catch (EffectFailure failure) when (StepBackoff.BackoffIn(failure) is null)
+        {
+            failures.Add(failure);
+        }
+    }
+
+    private void WarnOfMisspelling(PerformedEffects effects, AgentContext context)
+    {
+        var made = effects.All.Select(effect => effect.Tool).ToList();
+        foreach (var name in entries.Keys.Except(made))
+        {
+            if (Nearest.Hint(name, made.Except(entries.Keys)) is [_, ..] hint)
+            {
+                context.Session.Warn($"The agent declares an undo of '{name}', but the step has no such effect{hint}.");
+            }
+        }
+    }
+}
