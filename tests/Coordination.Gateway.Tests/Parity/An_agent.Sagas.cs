@@ -49,8 +49,11 @@ public abstract partial class An_agent
     [Fact]
     public async Task Undoes_its_effects_when_it_expires()
     {
-        (await EndAsync(Book("a"), Book("b"), Ask)).Status.ShouldBe(RunInfo.Expired);
+        var run = await SubmitAsync(Book("a"), Book("b"), Ask);
 
+        await Host.AdvanceAsync(TimeSpan.FromDays(8), Token);
+
+        (await Host.RunToEndAsync(run.RunId, Token)).Status.ShouldBe(RunInfo.Expired);
         target.Acts.ShouldBe(["book a", "book b", "cancel b", "cancel a"]);
     }
 
