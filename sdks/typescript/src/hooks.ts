@@ -3,7 +3,7 @@
 import { createHook } from 'node:async_hooks'
 import type { Guards, Timer } from './guards.ts'
 import { installObservers } from './observers.ts'
-import { activeScope } from './scope.ts'
+import { activeScope, ownFlow } from './scope.ts'
 
 let installed = false
 
@@ -29,6 +29,8 @@ function watchRaces(): void {
       if (!scope?.isStep || this !== Promise || !values?.[Symbol.iterator]) return original.call(this, values)
       const arms = Array.from(values, value => Promise.resolve(value))
       scope.guards.raceStarted(method, arms)
+      // The caller can go on beside an arm that reads a checkpoint.
+      if (method !== 'all') ownFlow()
       return original.call(this, arms)
     }
     Object.defineProperty(Promise, method, { value: watched })

@@ -29,6 +29,8 @@ export interface Flow {
   readonly signal: AbortSignal
   /** Whether the code is inside `ctx.unrecorded`. */
   readonly allowsUnrecorded?: boolean
+  /** Set if `after` is the read of a checkpoint: that request, and the `after` before it. */
+  readonly read?: { request: Pending; before: number } | undefined
 }
 
 export interface RequestOptions {
@@ -47,9 +49,19 @@ export function activeScope(): Scope | undefined {
   return flows.getStore()?.scope
 }
 
+/**
+ * Returns the flow of the running code. A sibling that starts after an async function inherits that function's first request as its
+ * `after`. If that reads a checkpoint, a replay would skip the sibling too. Code that runs before the read's result is not the reader.
+ */
+export function ownFlow(): Flow | undefined {
+  const flow = flows.getStore()
+  if (flow?.read && !flow.read.request.settled) flows.enterWith({ ...flow, after: flow.read.before, read: undefined })
+  return flows.getStore()
+}
+
 /** With `start`, the flow must belong to that step. */
 export function currentFlow(start?: StartMessage): Flow {
-  const flow = flows.getStore()
+  const flow = ownFlow()
   if (flow && (!start || flow.scope.start === start)) return flow
   throw new CoordinationError(
     'The context was used outside its step. A callback that a shared queue or an event emitter calls needs AsyncLocalStorage.bind(callback).',
@@ -197,7 +209,7 @@ export class Scope {
   }
 
   #append(op: string, members: JsonObject): number {
-    const flow = flows.getStore()
+    const flow = ownFlow()
     // Encoding now throws in the caller, and keeps later changes of the arguments out of the request.
     const line = encode({ op, ...members, id: this.#lastId + 1, after: flow?.scope === this ? flow.after : 0 })
     const bytes = Buffer.byteLength(line)
@@ -230,7 +242,8 @@ export class Scope {
     if (aborted) return this.#refuse(op, aborted)
     const pending = new Pending<T>(this, this.notify(op, members), op, options, signals)
     this.pending.set(pending.id, pending)
-    if (!options.immediate) flows.enterWith({ ...flow, after: pending.id })
+    const read = op === 'kept' ? { request: pending, before: flow.after } : undefined
+    if (!options.immediate) flows.enterWith({ ...flow, after: pending.id, read })
     return pending
   }
 
