@@ -21,7 +21,9 @@ public sealed class Access_to_the_api(Shop shop)
         (string Route, object? Body, int Status)[] table =
         [
             ("listAgents", null, 200),
+            ("listRuns", null, 200),
             ("getRun", null, 404),
+            ("getState", null, 404),
             ("followRun", null, 404),
             // A run and a turn have different step ids.
             ("answerQuestion", AnswerTo("call"), 404),
@@ -31,6 +33,9 @@ public sealed class Access_to_the_api(Shop shop)
             ("cancelRun", null, 404),
             ("listTurns", null, 200),
             ("deleteConversation", null, 404),
+            ("getSchedule", null, 404),
+            ("deleteSchedule", null, 404),
+            ("putSchedule", new { order.input, cron = "0 0 29 2 *" }, 200),
             ("startRun", order, 202),
             ("sendTurn", A_conversation.Say("1", "ask confirm"), 202),
         ];
@@ -127,5 +132,9 @@ public sealed class Access_to_the_api(Shop shop)
     }
 
     private static string PathOf(ApiRoute route, string id) =>
-        route.Path[1..].Replace("{name}", route.Path.Contains("{key}") ? "support" : "clerk").Replace("{key}", "k").Replace("{id}", id);
+        route
+            .Path[1..]
+            .Replace("{name}", route.Path.Contains("conversations") ? "support" : "clerk")
+            .Replace("{key}", "k")
+            .Replace("{id}", id);
 }

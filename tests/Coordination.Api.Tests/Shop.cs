@@ -24,7 +24,7 @@ public sealed class Shop : ApiApplication
     protected override void Configure(WebApplicationBuilder builder)
     {
         AddTokens(builder);
-        AddAgents(builder.Services.AddErasureClient());
+        AddAgents(builder.Services.AddErasureClient().AddAgent<Ledger.Counter>(Ledger.Agent));
         builder.AddCoordinationApi(api =>
         {
             api.TenantsOf = TenantsOf;
@@ -35,6 +35,7 @@ public sealed class Shop : ApiApplication
             api.Serve(Clerk, agent => agent.Name = "closed");
             api.Serve(Support, agent => Open(agent, "support").Chat = ("/prompt", "/text"));
             api.Serve(Support, agent => Open(agent, "desk").Conversation = agent.SharedKeys = true);
+            Ledger.Serve(api);
         });
     }
 

@@ -16,6 +16,8 @@ const NOW = '2027-01-01T12:00:00.1234567+00:00'
 const Order = z.object({ order: z.int() })
 const shop = { name: 'shop.v1', input: Order, output: Order }
 
+const SHOP_ENTRY = { name: 'shop', description: 'Sells.', agentType: 'shop', locks: ['order/{/order}'], messages: ['note'], states: ['*'] }
+
 const PROGRAM = `
 import { z } from '${import.meta.resolve('zod')}'
 import { agent, serve } from '${new URL('../src/index.ts', import.meta.url)}'
@@ -23,6 +25,7 @@ import { agent, serve } from '${new URL('../src/index.ts', import.meta.url)}'
 await serve([
   agent('echo.v1', {}, input => input),
   agent('shop.v1', {}, async (input, ctx) => {
+    ctx.show('a/b', input)
     await ctx.ask('pay', 'Pay?', z.boolean(), { subject: input })
     const note = await ctx.receive('note', z.int(), { timeoutMs: 60_000 })
     ctx.publish('Paid')
@@ -33,7 +36,8 @@ await serve([
 async function startDev(): Promise<string> {
   const cwd = mkdtempSync(join(tmpdir(), 'client-'))
   writeFileSync(join(cwd, 'agent.mjs'), PROGRAM)
-  const dev = spawn(findCommand(), ['dev', '--port', '0', '--', process.execPath, 'agent.mjs'], {
+  writeFileSync(join(cwd, 'tools.json'), JSON.stringify({ tools: [SHOP_ENTRY] }))
+  const dev = spawn(findCommand(), ['dev', '--port', '0', '--tools', 'tools.json', '--', process.execPath, 'agent.mjs'], {
     cwd,
     stdio: ['ignore', 'pipe', 'inherit'],
   })
@@ -63,7 +67,7 @@ const state = (status: string, more = {}) => Response.json({ id: 'r', status, ac
 const refusal = (status: number, code: string, seconds: number) =>
   Response.json({ code, detail: 'Not now.' }, { status, headers: { 'Retry-After': `${seconds}` } })
 
-test('a caller starts, answers, follows and cancels runs, and sends a turn', { timeout: 60_000 }, async () => {
+test('a caller starts, answers, follows, cancels, lists and schedules runs, and holds a conversation', { timeout: 60_000 }, async () => {
   const client = new Client(await startDev())
   const run = await client.start(shop, { order: 7 }, { key: 'k', labels: { shop: 'north' } })
   expect((await client.start(shop, { order: 7 }, { key: 'k', labels: { shop: 'north' } })).id).toBe(run.id)
@@ -71,6 +75,10 @@ test('a caller starts, answers, follows and cancels runs, and sends a turn', { t
   const { questions, acceptedAt } = await run.wait()
   expect([questions, acceptedAt]).toMatchObject([[{ text: 'Pay?', subject: { order: 7 } }], expect.any(Date)])
   await expect(run.result({ signal: AbortSignal.timeout(100) })).rejects.toMatchObject({ name: 'TimeoutError' })
+  await expect(run.result({ timeoutMs: 0 })).rejects.toThrow("It waits for a person's answer.")
+  expect(await run.shown('a/b', Order)).toEqual({ order: 7 })
+  await expect(run.shown('a/b', z.string())).rejects.toThrow('does not fit its schema')
+  expect(await run.shown('cart', Order)).toBeUndefined()
   await run.answer(questions[0]!, true)
   await run.send('note', 1)
   const events = []
@@ -89,6 +97,22 @@ test('a caller starts, answers, follows and cancels runs, and sends a turn', { t
   await expect(follow()).rejects.toMatchObject({ name: 'TimeoutError' })
   await later.cancel()
   await expect(later.result()).rejects.toThrow(RunFailed)
+
+  const page = await client.runs({ agent: shop, limit: 1 })
+  expect(page.runs).toMatchObject([{ id: later.id, status: 'cancelled', endedAt: expect.any(Date) }])
+  expect(await client.runs({ agent: shop, cursor: page.next })).toEqual({ runs: [expect.objectContaining({ id: run.id })] })
+  expect(await client.history('echo', 'ann b?')).toMatchObject([{ input: { text: 'Hi' }, reply: { text: 'Hi' }, sentAt: expect.any(Date) }])
+
+  const limits = { budget: { usd: 1 }, deadlineMs: 60_000, calls: { depth: 3 }, retry: { maxAttempts: 1 } }
+  expect(await (await client.start('echo', { text: 'Low' }, limits)).result()).toEqual({ text: 'Low' })
+  await expect(client.start('echo', {}, { retry: { maxAttempts: 9 } })).rejects.toMatchObject({ code: 'LIMIT_REFUSED' })
+
+  const schedule = await client.schedule(shop, 'leap', { order: 1 }, { cron: '0 0 29 2 *', zone: 'Europe/Berlin', ...limits })
+  expect(schedule.nextTimes[0]?.toISOString()).toMatch(/-02-28T23:00/)
+  expect(await client.getSchedule(shop, 'leap')).toEqual(schedule)
+  expect(await client.runs({ agent: shop, schedule: 'leap' })).toEqual({ runs: [] })
+  await client.deleteSchedule(shop, 'leap')
+  await expect(client.getSchedule(shop, 'leap')).rejects.toMatchObject({ code: 'NOT_FOUND' })
 })
 
 test('a lost or undecided submission is repeated with its key', async () => {
@@ -126,6 +150,22 @@ test('a result is never a failure, a rounded integer or a value of another schem
   await expect(client.run('r').result()).rejects.toThrow('No stock.')
   await expect(client.run('r').result()).rejects.toThrow('beyond 2^53')
   await expect(client.run('r', Order).result()).rejects.toThrow('/order')
+})
+
+test('a held run is logged once for each reason, and a timeout names it', async () => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  const waits = [
+    { reason: 'budget', text: 'a budget', held: true },
+    { reason: 'sleep', text: 'the morning', held: false },
+  ]
+  const run = new Client('http://127.0.0.1:1', { fetch: async () => state('running', { waits }) }).run('r')
+
+  const timeout = { name: 'TimeoutError', message: 'Run r has not ended. It waits for a budget.' }
+  await expect(run.result({ timeoutMs: 20 })).rejects.toMatchObject(timeout)
+  await expect(run.wait({ timeoutMs: 20 })).rejects.toMatchObject(timeout)
+
+  expect(warn.mock.calls).toEqual([['Run r waits for a budget.']])
 })
 
 test('a cut feed continues after its last whole event', async () => {

@@ -27,7 +27,7 @@ internal static class CrossSite
     public static IResult Preflight(HttpContext http)
     {
         var response = http.Response.Headers;
-        response.AccessControlAllowMethods = "GET, POST, DELETE";
+        response.AccessControlAllowMethods = "GET, POST, PUT, DELETE";
         response.AccessControlAllowHeaders = string.Concat(
             http.Request.Headers.AccessControlRequestHeaders.ToString().Where(letter => letter is >= ' ' and <= '~')
         );

@@ -25,6 +25,9 @@ public sealed class ServedAgentOptions
     /// <summary>The names of the messages that a caller may send to its own runs.</summary>
     public IList<string> Messages { get; } = [];
 
+    /// <summary>The names of the values that a caller may read when its own runs show them. <c>*</c> stands for all.</summary>
+    public IList<string> States { get; } = [];
+
     /// <summary>Whether callers send turns to conversations instead of starting runs. <see cref="Chat"/> implies it.</summary>
     public bool Conversation { get; set; }
 
@@ -39,6 +42,27 @@ public sealed class ServedAgentOptions
 
     /// <summary>How long each run or turn may take.</summary>
     public TimeSpan? Deadline { get; set; }
+
+    /// <summary>As <see cref="RunPlan.Calls"/>.</summary>
+    public CallLimits? Calls { get; set; }
+
+    /// <summary>The locks that the agent holds. <c>{/id}</c> in a name stands for the member <c>id</c> of the caller's input.</summary>
+    public IList<string> Locks { get; } = [];
+
+    /// <summary>The shared records that the agent reads and may change, named like <see cref="Locks"/>.</summary>
+    public IList<string> Records { get; } = [];
+
+    /// <summary>How long the agent may hold its locks.</summary>
+    public TimeSpan? Hold { get; set; }
+
+    /// <summary>As <see cref="PlanStep.Retry"/>.</summary>
+    public RetryPolicy? Retry { get; set; }
+
+    /// <summary>How long one attempt may take.</summary>
+    public TimeSpan? Timeout { get; set; }
+
+    /// <summary>The ballot that must authorize the caller's input before the agent starts.</summary>
+    public DecisionPlan? Decision { get; set; }
 
     /// <summary>Where the questions and ends of its runs are posted, and a file with the Standard Webhooks secret that signs them.</summary>
     public (Uri Url, string SecretFile)? Webhook { get; set; }
@@ -55,12 +79,20 @@ public sealed class ServedAgentOptions
                 CallerAnswers,
                 CallerBallots,
                 Messages,
+                States,
                 Conversation,
                 SharedKeys,
                 chat = Chat is { } chat ? new { chat.Text, chat.Reply } : null,
                 webhook = Webhook is { } hook ? new { hook.Url, hook.SecretFile } : null,
                 Budget,
                 deadlineMs = (long?)Deadline?.TotalMilliseconds,
+                Calls,
+                locks = Locks.Count > 0 ? Locks : null,
+                records = Records.Count > 0 ? Records : null,
+                holdMs = (long?)Hold?.TotalMilliseconds,
+                Retry,
+                timeoutMs = (long?)Timeout?.TotalMilliseconds,
+                Decision,
             }
         );
 }

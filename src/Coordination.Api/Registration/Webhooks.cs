@@ -16,7 +16,11 @@ internal static class Webhooks
     private static WebhookSource SourceOf(ServedTool tool, IServiceProvider services)
     {
         var reads = services.GetRequiredService<ToolRunReads>();
-        Sql isOfEntry = $"r.name = {tool.Name} AND r.parent_run_id IS NULL AND substr(r.requester, 1, 5) IN ('http:', 'http#')";
+        var scheduled = ToolSchedules.RequesterPrefix(tool.Name);
+        Sql isOfEntry = $"""
+            r.name = {tool.Name} AND r.parent_run_id IS NULL
+            AND (substr(r.requester, 1, 5) IN ('http:', 'http#') OR substr(r.requester, 1, {scheduled.Length:literal}) = {scheduled})
+            """;
         return new WebhookSource(tool.Name, tool.Webhook!, isOfEntry, QuestionsAsync);
 
         async Task<IEnumerable<string>> QuestionsAsync(Guid id, CancellationToken cancellationToken) =>

@@ -14,12 +14,16 @@ internal sealed class ApiDocument(IReadOnlyList<ApiRoute> routes)
 
     private static readonly Dictionary<string, (string In, string Type, string Description)> Parameters = new(StringComparer.Ordinal)
     {
-        ["name"] = ("path", "string", "The agent's name."),
+        ["name"] = ("path", "string", "The name of the agent, or of the shown value."),
         ["id"] = ("path", "string", "The run's id."),
-        ["key"] = ("path", "string", $"The conversation's key: 1 to {ToolConversations.MaxKeyLength} characters."),
+        ["key"] = ("path", "string", $"A conversation's key of 1 to {ToolConversations.MaxKeyLength} characters, or a schedule's."),
         ["wait"] = ("query", "integer", "Seconds to wait for the end, or for a question or a ballot that the caller may answer: 0 to 25."),
         ["before"] = ("query", "integer", "Returns only turns with a lower number."),
         ["limit"] = ("query", "integer", $"1 to {ConversationRoutes.MaxPage}. Default: {ConversationRoutes.DefaultPage}."),
+        ["agent"] = ("query", "string", "Returns only the runs of this agent."),
+        ["status"] = ("query", "string", "Returns only the runs with this status."),
+        ["schedule"] = ("query", "string", "Returns the runs of the agent's schedule with this key. It needs the role operator."),
+        ["cursor"] = ("query", "string", "The member next of the previous page."),
         ["after"] = ("query", "string", "The cursor of the last event that the caller has."),
         ["Last-Event-ID"] = ("header", "string", "As the parameter after, which it overrides."),
         [Caller.KeyHeader] = (

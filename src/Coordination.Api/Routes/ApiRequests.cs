@@ -1,6 +1,8 @@
 using System.ComponentModel;
 using System.Globalization;
 using System.Text.Json;
+using Coordination.Contracts.V1;
+using Coordination.Workers;
 using Microsoft.AspNetCore.Http;
 
 namespace Coordination.Api;
@@ -8,7 +10,23 @@ namespace Coordination.Api;
 internal sealed record ApiRunRequest(
     [property: Description("An object that fits the agent's input schema. Default: {}.")] JsonElement? Input,
     [property: Description("Up to 8 labels, by which operators find and erase the run.")] Dictionary<string, string>? Labels,
-    [property: Description("When the run starts, at most 365 days ahead.")] DateTimeOffset? StartAt
+    [property: Description("When the run starts, at most 365 days ahead.")] DateTimeOffset? StartAt,
+    [property: Description(ApiRequests.Lowering)] RunBudget? Budget,
+    [property: Description(ApiRequests.Lowering)] long? DeadlineMs,
+    [property: Description(ApiRequests.Lowering)] CallLimits? Calls,
+    [property: Description(ApiRequests.Lowering)] RetryPolicy? Retry
+);
+
+internal sealed record ApiScheduleRequest(
+    [property: Description("As for a run. {scheduledAt} in a string becomes the occurrence.")] JsonElement? Input,
+    [property: Description("Five fields as in Unix cron, or a macro such as @daily.")] string Cron,
+    [property: Description("An IANA time zone. Default: UTC.")] string? Zone,
+    [property: Description("What happens to an occurrence while an earlier run has not ended. Default: skip.")] ScheduleOverlap? Overlap,
+    [property: Description("How late an occurrence may still start after an outage. Default: 1 hour.")] long? CatchUpMs,
+    [property: Description(ApiRequests.Lowering)] RunBudget? Budget,
+    [property: Description(ApiRequests.Lowering)] long? DeadlineMs,
+    [property: Description(ApiRequests.Lowering)] CallLimits? Calls,
+    [property: Description(ApiRequests.Lowering)] RetryPolicy? Retry
 );
 
 internal sealed record ApiTurnRequest(
@@ -40,10 +58,43 @@ internal sealed record ApiMessageRequest(
 /// <summary>Reads the bodies and the parameters of requests. The methods throw <see cref="ToolRefusal"/>.</summary>
 internal static class ApiRequests
 {
+    public const string Lowering = "As in a plan. It may only lower the limit of the entry, or the host's default.";
+
     public static readonly JsonElement NoInput = ToolJson.Of(new { });
 
+    private static readonly Dictionary<string, ScheduleOverlap> Overlaps = Enum.GetValues<ScheduleOverlap>()
+        .ToDictionary(overlap => EnumNames.Of(overlap), StringComparer.Ordinal);
+
     public static Task<ApiRunRequest> RunAsync(HttpRequest request) =>
-        ReadAsync(request, body => new ApiRunRequest(body.Json("input"), Labels(body), body.Time("startAt")));
+        ReadAsync(
+            request,
+            body =>
+            {
+                var (budget, deadline, calls, retry) = Limits(body);
+                return new ApiRunRequest(body.Json("input"), Labels(body), body.Time("startAt"), budget, deadline, calls, retry);
+            }
+        );
+
+    public static Task<ApiScheduleRequest> ScheduleAsync(HttpRequest request) =>
+        ReadAsync(
+            request,
+            body =>
+            {
+                var (budget, deadline, calls, retry) = Limits(body);
+                return new ApiScheduleRequest(
+                    body.Json("input"),
+                    body.RequiredText("cron"),
+                    body.Text("zone"),
+                    body.Word("overlap", ScheduleOverlap.Skip, Overlaps),
+                    // The schedule checks the range, but a TimeSpan must hold the value first.
+                    body.OptionalNumber("catchUpMs") is { } catchUp ? (long)Math.Clamp(catchUp, 0, uint.MaxValue) : null,
+                    budget,
+                    deadline,
+                    calls,
+                    retry
+                );
+            }
+        );
 
     public static Task<ApiTurnRequest> TurnAsync(HttpRequest request) =>
         ReadAsync(request, body => new ApiTurnRequest(body.RequiredText("id"), body.Json("input"), Labels(body)));
@@ -101,6 +152,23 @@ internal static class ApiRequests
         : int.TryParse(text.ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= min && number <= max
             ? number
         : throw new ToolRefusal(RefusalCode.InvalidRequest, $"The parameter {name} must be a whole number from {min} to {max}.");
+
+    /// <summary>Returns null if the parameter is absent.</summary>
+    public static string? Word(HttpRequest request, string name, IReadOnlyList<string> words) =>
+        !request.Query.TryGetValue(name, out var text) ? null
+        : words.Contains(text.ToString(), StringComparer.Ordinal) ? text.ToString()
+        : throw new ToolRefusal(RefusalCode.InvalidRequest, $"The parameter {name} must be one of {string.Join(", ", words)}.");
+
+    /// <summary>Reads the limits as those of an entry, so that they have the same spelling and the same ranges.</summary>
+    private static RequestedLimits Limits(StrictObject body)
+    {
+        if (EntryPlan.PlanMembers.Append("retry").All(member => body.Json(member) is null))
+            return RequestedLimits.None;
+        var problems = new List<Problem>();
+        return EntryPlan.Read(body, "request", ToolJson.Of("agent"), problems) is { } plan
+            ? new RequestedLimits(plan.Budget, plan.DeadlineMs, plan.Calls, plan.Steps[0].Retry)
+            : throw new ToolRefusal(RefusalCode.InvalidRequest, string.Join(' ', problems.Select(problem => problem.Message)));
+    }
 
     private static async Task<T> ReadAsync<T>(HttpRequest request, Func<StrictObject, T> read)
     {

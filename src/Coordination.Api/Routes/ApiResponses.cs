@@ -15,7 +15,8 @@ internal sealed record ApiAgent(
     JsonElement? InputSchema,
     JsonElement? OutputSchema,
     [property: Description("Prefixes of the ids of the questions that a caller may answer.")] IReadOnlyList<string> CallerAnswers,
-    [property: Description("The names of the messages that a caller may send.")] IReadOnlyList<string> Messages
+    [property: Description("The names of the messages that a caller may send.")] IReadOnlyList<string> Messages,
+    [property: Description("The names of the shown values that a caller may read. * stands for all.")] IReadOnlyList<string> States
 )
 {
     public static ApiAgent Of(ResolvedTool resolved)
@@ -31,7 +32,8 @@ internal sealed record ApiAgent(
             resolved.Input,
             resolved.Output,
             tool.CallerAnswers,
-            tool.Messages
+            tool.Messages,
+            tool.States
         );
     }
 }
@@ -56,11 +58,13 @@ internal sealed record ApiRun(
     )]
         bool NeedsPerson,
     [property: Description("The ballots that await the caller's answer, including those of child runs. Absent if there are none.")]
-        IReadOnlyList<ApiBallot>? Ballots
+        IReadOnlyList<ApiBallot>? Ballots,
+    [property: Description("What the run and its child runs wait for, held waits first. Absent if nothing waits.")]
+        IReadOnlyList<ApiWait>? Waits
 )
 {
     /// <summary>A run whose outcome could not be read counts as running, so that the caller asks again.</summary>
-    public static ApiRun Of(ToolRun run, Spend? cost) =>
+    public static ApiRun Of(ToolRun run, Spend? cost, IReadOnlyList<ApiWait> waits) =>
         new(
             run.Id,
             run.Name,
@@ -73,9 +77,42 @@ internal sealed record ApiRun(
             cost is null ? null : new ApiCost(cost.Usd, cost.Tokens, cost.IsPartial),
             [.. run.Questions.Select(ApiQuestion.Of)],
             run.NeedsPerson,
-            run.Ballots is [_, ..] ballots ? [.. ballots.Select(ApiBallot.Of)] : null
+            run.Ballots is [_, ..] ballots ? [.. ballots.Select(ApiBallot.Of)] : null,
+            waits.Count > 0 ? waits : null
         );
 }
+
+internal sealed record ApiWait(
+    [property: Description(
+        "A reason of the view coord_v1_waits, or effect-in-doubt, held-replay, more-runs or no-worker. For a caller without a role, person or operator."
+    )]
+        string Reason,
+    [property: Description("Completes 'The run waits for'. Its wording may change.")] string Text,
+    [property: Description("Whether a person or an operator must act.")] bool Held,
+    [property: Description("When the wait ends by itself or times out.")] DateTimeOffset? EndsAt
+)
+{
+    /// <summary>The texts name budgets, stops, locks and errors, which only a caller with a role could also read in the monitor.</summary>
+    public static IReadOnlyList<ApiWait> Of(IReadOnlyList<TreeWait> waits, Viewer viewer) =>
+        viewer.Roles.Count > 0
+            ? [.. waits.Select(wait => new ApiWait(wait.Reason, wait.Text, wait.Actor != WaitActor.Nobody, wait.EndsAt))]
+            : [.. waits.Select(wait => wait.Actor).Where(actor => actor != WaitActor.Nobody).Distinct().Select(For)];
+
+    private static ApiWait For(WaitActor actor) =>
+        new(EnumNames.Of(actor), actor == WaitActor.Person ? "a person's answer" : "an operator", Held: true, EndsAt: null);
+}
+
+internal sealed record ApiRunList(
+    [property: Description("The newest first.")] IReadOnlyList<ApiRunSummary> Runs,
+    [property: Description("The cursor of the next page. Absent on the last one.")] string? Next
+);
+
+internal sealed record ApiRunSummary(Guid Id, string Agent, string Status, DateTimeOffset AcceptedAt, DateTimeOffset? EndedAt)
+{
+    public static ApiRunSummary Of(ToolRun run) => new(run.Id, run.Name, run.Status, run.AcceptedAt, run.EndedAt);
+}
+
+internal sealed record ApiShownValue(JsonElement Value);
 
 internal sealed record ApiFailure(
     [property: Description("The reason code.")] string? Reason,

@@ -16,9 +16,10 @@ internal sealed record ApiRoute(string Method, string Path, string Id, string Su
 }
 
 /// <summary>The table of routes, from which both the endpoints and the OpenAPI document are made.</summary>
-internal sealed class ApiRoutes(ToolCatalog catalog, RunRoutes runs, ConversationRoutes conversations)
+internal sealed class ApiRoutes(ToolCatalog catalog, RunRoutes runs, ConversationRoutes conversations, ScheduleRoutes schedules)
 {
     private const string Conversation = "/agents/{name}/conversations/{key}";
+    private const string Schedule = "/agents/{name}/schedules/{key}";
     private const string DocumentPath = "/openapi.json";
 
     public IReadOnlyList<ApiRoute> All =>
@@ -37,7 +38,17 @@ internal sealed class ApiRoutes(ToolCatalog catalog, RunRoutes runs, Conversatio
                 Response = typeof(ApiRun),
                 Statuses = [200, 202],
             },
+            new("GET", "/runs", "listRuns", "Lists the caller's runs, or those of a schedule.", runs.ListAsync)
+            {
+                Parameters = ["agent", "status", "schedule", "limit", "cursor"],
+                Response = typeof(ApiRunList),
+            },
             new("GET", "/runs/{id}", "getRun", "Returns a run.", runs.GetAsync) { Parameters = ["wait"], Response = typeof(ApiRun) },
+            new("GET", "/runs/{id}/state/{name}", "getState", "Returns a value that the run shows. The status is 204 if it has shown none.", runs.ShownAsync)
+            {
+                Response = typeof(ApiShownValue),
+                Statuses = [200, 204],
+            },
             new("GET", "/runs/{id}/events", "followRun", "Streams a run's feed. The status is 204 after its last event.", runs.FollowAsync)
             {
                 Parameters = ["after", "Last-Event-ID"],
@@ -103,6 +114,13 @@ internal sealed class ApiRoutes(ToolCatalog catalog, RunRoutes runs, Conversatio
             {
                 Statuses = [204],
             },
+            new("PUT", Schedule, "putSchedule", "Adds or replaces a schedule. It needs the role operator.", schedules.PutAsync)
+            {
+                Request = typeof(ApiScheduleRequest),
+                Response = typeof(ApiSchedule),
+            },
+            new("GET", Schedule, "getSchedule", "Returns a schedule.", schedules.GetAsync) { Response = typeof(ApiSchedule) },
+            new("DELETE", Schedule, "deleteSchedule", "Deletes a schedule. Its runs continue.", schedules.DeleteAsync) { Statuses = [204] },
         ];
 
     public void Map(RouteGroupBuilder api)

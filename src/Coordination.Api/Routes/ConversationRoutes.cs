@@ -28,7 +28,7 @@ internal sealed class ConversationRoutes(
         try
         {
             var state = await runs.StateAsync(conversation.Caller, $"{turn.RunId}", wait - time.GetElapsedTime(started), token);
-            run = await runRoutes.ViewAsync(state, token);
+            run = await runRoutes.ViewAsync(http, state);
             turn = await conversations.FindByMessageAsync(conversation, body.Id, token) ?? turn;
         }
         catch (Exception error) when (error is ToolRefusal { Code: RefusalCode.NotFound } || Outage.Is(error))

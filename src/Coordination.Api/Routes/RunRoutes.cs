@@ -1,11 +1,10 @@
 using Coordination.AspNetCore;
-using Coordination.Workers;
 using Microsoft.AspNetCore.Http;
 
 namespace Coordination.Api;
 
 /// <summary>Translates the routes for runs into calls of <see cref="ToolRuns"/>.</summary>
-internal sealed class RunRoutes(ToolCatalog catalog, ToolRuns runs, ToolRunReads reads, StreamLimit streams)
+internal sealed class RunRoutes(ToolCatalog catalog, ToolRuns runs, ToolSchedules schedules, ToolRunReads reads, StreamLimit streams)
 {
     public async Task<IResult> StartAsync(HttpContext http)
     {
@@ -15,17 +14,46 @@ internal sealed class RunRoutes(ToolCatalog catalog, ToolRuns runs, ToolRunReads
         {
             Labels = [.. body.Labels ?? []],
             StartAt = body.StartAt,
+            Limits = new RequestedLimits(body.Budget, body.DeadlineMs, body.Calls, body.Retry),
         };
         var run = await runs.StartAsync(Caller.Of(http), tool, request, ApiRequests.Wait(http.Request, tool), http.RequestAborted);
         http.Response.Headers.Location = $"{RequestPath.Above(http.Request, 3)}/runs/{run.Id}";
-        return Results.Json(await ViewAsync(run, http.RequestAborted), ApiJson.Options, statusCode: run.Outcome is null ? 202 : 200);
+        return Results.Json(await ViewAsync(http, run), ApiJson.Options, statusCode: run.Outcome is null ? 202 : 200);
     }
 
     public async Task<IResult> GetAsync(HttpContext http)
     {
         var run = await runs.StateAsync(Caller.Of(http), IdOf(http), ApiRequests.Wait(http.Request), http.RequestAborted);
-        return Results.Json(await ViewAsync(run, http.RequestAborted), ApiJson.Options);
+        return Results.Json(await ViewAsync(http, run), ApiJson.Options);
     }
+
+    public async Task<IResult> ListAsync(HttpContext http)
+    {
+        var (caller, request) = (Caller.Of(http), http.Request);
+        var tool = request.Query.TryGetValue("agent", out var name) ? catalog.Get(name) : null;
+        var requester = caller.Requester;
+        if (request.Query.TryGetValue("schedule", out var key))
+        {
+            var entry = tool ?? throw new ToolRefusal(RefusalCode.InvalidRequest, "The parameter schedule needs the parameter agent.");
+            var schedule = await schedules.OpenAsync(caller, entry, key.ToString(), ToolSchedules.Read, http.RequestAborted);
+            requester = ScheduleRuns.Requester(schedule.Name);
+            caller = caller with { ChosenTenant = schedule.Tenant };
+        }
+        var query = new RunListQuery(
+            requester,
+            tool?.Name,
+            ApiRequests.Word(request, "status", RunStatuses.All),
+            RunListQuery.PlaceOf(request.Query["cursor"]),
+            ApiRequests.Number(request, "limit", 1, ConversationRoutes.MaxPage) ?? ConversationRoutes.DefaultPage
+        );
+        var (page, next) = await runs.ListAsync(caller, query, http.RequestAborted);
+        return Results.Json(new ApiRunList([.. page.Select(ApiRunSummary.Of)], next), ApiJson.Options);
+    }
+
+    public async Task<IResult> ShownAsync(HttpContext http) =>
+        await runs.ShownAsync(Caller.Of(http), IdOf(http), RequestPath.Parameter(http, "name"), http.RequestAborted) is { } value
+            ? Results.Json(new ApiShownValue(value), ApiJson.Options)
+            : Results.NoContent();
 
     public Task<IResult> FollowAsync(HttpContext http) =>
         FeedEndpoint.OpenAsync(
@@ -88,19 +116,18 @@ internal sealed class RunRoutes(ToolCatalog catalog, ToolRuns runs, ToolRunReads
         return Results.Accepted();
     }
 
-    /// <summary>Omits the cost during an outage, because the caller of an accepted run needs its id.</summary>
-    public async Task<ApiRun> ViewAsync(ToolRun run, CancellationToken cancellationToken)
+    /// <summary>Omits the cost and the waits during an outage, because the caller of an accepted run needs its id.</summary>
+    public async Task<ApiRun> ViewAsync(HttpContext http, ToolRun run)
     {
-        Spend? cost;
         try
         {
-            cost = await reads.CostAsync(run.Id, cancellationToken);
+            var waits = run.EndedAt is null ? await reads.WaitsAsync(run.Id, http.RequestAborted) : [];
+            return ApiRun.Of(run, await reads.CostAsync(run.Id, http.RequestAborted), ApiWait.Of(waits, Caller.Of(http).Viewer));
         }
         catch (Exception error) when (Outage.Is(error))
         {
-            cost = null;
+            return ApiRun.Of(run, cost: null, waits: []);
         }
-        return ApiRun.Of(run, cost);
     }
 
     private static string IdOf(HttpContext http) => RequestPath.Parameter(http, "id");

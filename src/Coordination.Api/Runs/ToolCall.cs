@@ -29,6 +29,8 @@ internal sealed record ToolCall(string Key, Guid RunId, string Scope, string Ten
                     request.Input,
                     labels,
                     startAt = request.StartAt?.UtcTicks,
+                    // A null member is not written, so a request without limits has the scope that earlier releases gave it.
+                    limits = request.Limits == RequestedLimits.None ? null : request.Limits,
                 }
             );
         var id = HMACSHA256.HashData(secret, JsonSerializer.SerializeToUtf8Bytes(new[] { protocol, tenant, caller.Requester, tool, key }));

@@ -9,6 +9,7 @@ internal sealed record ToolRequest(string? Key, JsonElement Input)
 {
     public IReadOnlyList<KeyValuePair<string, string>> Labels { get; init; } = [];
     public DateTimeOffset? StartAt { get; init; }
+    public RequestedLimits Limits { get; init; } = RequestedLimits.None;
 
     /// <summary>In MCP, the key is one of the arguments. An agent whose input has such a member gets this value.</summary>
     public JsonElement? InputWithKey { get; init; }

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
@@ -16,7 +15,11 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
     private readonly RunQueries queries = new(units);
     private readonly RunTreeQueries trees = new(units);
     private readonly AnswerClaims claims = new(units);
+    private readonly TreeWaits waits = new(units);
     private byte[]? secret;
+
+    /// <summary>The host's defaults; null if it runs in another process.</summary>
+    public RunsOptions? HostLimits { get; } = host;
 
     /// <summary>Returns the installation's key for run ids, which never changes.</summary>
     public async Task<byte[]> SecretAsync(CancellationToken cancellationToken) =>
@@ -44,6 +47,38 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
             },
             cancellationToken
         );
+
+    /// <summary>Returns root runs, the newest first. Null stands for all tenants.</summary>
+    public Task<IReadOnlyList<ToolRun>> ListAsync(RunListQuery query, string[]? tenants, int limit, CancellationToken cancellationToken)
+    {
+        var (at, id) = query.After ?? default;
+        return reads.QueryAsync(
+            $"""
+            SELECT run_id, tenant, name, lower(status) AS status, accepted_at, ended_at FROM coordination.run
+            WHERE requester = {query.Requester} AND parent_run_id IS NULL {Sql.If(tenants is not null, $"AND tenant {tenants ?? []:in}")}
+              {Sql.If(query.Agent is not null, $"AND name = {query.Agent}")}
+              {Sql.If(query.Status is not null, $"AND lower(status) = {query.Status}")}
+              {Sql.If(query.After is not null, $"AND accepted_at <= {at} AND (accepted_at < {at} OR run_id < {id})")}
+            ORDER BY accepted_at DESC, run_id DESC LIMIT {limit}
+            """,
+            row => new ToolRun(
+                row.Id("run_id"),
+                row.Text("tenant"),
+                query.Requester,
+                null,
+                row.Time("accepted_at"),
+                row.TimeOrNull("ended_at")
+            )
+            {
+                Name = row.Text("name"),
+                Status = row.Text("status"),
+            },
+            cancellationToken
+        );
+    }
+
+    /// <summary>Returns what a run and its child runs wait for.</summary>
+    public Task<IReadOnlyList<TreeWait>> WaitsAsync(Guid id, CancellationToken cancellationToken) => waits.OfAsync(id, cancellationToken);
 
     /// <summary>Also finds a conversation's turn that is stored, but that no host has accepted yet.</summary>
     public async Task<ToolRun?> FindRunOrTurnAsync(Guid id, CancellationToken cancellationToken) =>
@@ -160,11 +195,7 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
     }
 
     /// <summary>The library asks these to protect against a model's mistakes, and a client may let a model answer.</summary>
-    public static bool IsSafeguard(string questionId) =>
-        questionId.StartsWith(InputRequired.EffectQuestion, StringComparison.Ordinal)
-        || questionId.StartsWith(ReplayGuard.QuestionPrefix, StringComparison.Ordinal)
-        || questionId.StartsWith(Nondeterminism.QuestionPrefix, StringComparison.Ordinal)
-        || questionId == InputRequired.MoreRunsQuestion;
+    public static bool IsSafeguard(string questionId) => TreeWait.ForAnswer(questionId, endsAt: null).Actor == WaitActor.Operator;
 
     private static string Failure(RunInfo run) =>
         $"Run {run.RunId} ended as {run.Status}"

@@ -15,7 +15,7 @@ internal sealed partial class ToolRuns
     /// <summary>Whether the caller may answer a question with this id, in the run or in one of its descendants.</summary>
     public bool MayAnswer(Caller caller, ToolRun run, string? questionId) =>
         questionId is not null
-        && caller.Owns(run.Requester, run.Tenant)
+        && IsOwn(caller, run)
         && !ToolRunReads.IsSafeguard(questionId)
         && (
             caller.Viewer.Is(MonitorRole.Approver)

@@ -55,6 +55,7 @@ internal sealed partial class ToolRuns
                 );
             var resolved = await catalog.ResolveAsync(tool, cancellationToken);
             var plan = resolved.PlanFor(resolved.TakesRequestKey ? request.InputWithKey ?? request.Input : request.Input, caller.InputName);
+            plan = request.Limits.Lower(plan, reads.HostLimits);
             try
             {
                 // The HTTP API finds a run's entry by its name.
@@ -85,7 +86,7 @@ internal sealed partial class ToolRuns
         );
         throw new ToolRefusal(
             RefusalCode.KeyConflict,
-            $"This {caller.KeyName} was used before with other {caller.InputName}. Use a new key for new work."
+            $"This {caller.KeyName} was used before with other {(caller.IsMcp ? "arguments" : "input or settings")}. Use a new key for new work."
         );
     }
 

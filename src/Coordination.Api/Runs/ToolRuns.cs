@@ -69,8 +69,18 @@ internal sealed partial class ToolRuns(
         if (!Guid.TryParse(id, out var runId) || await reads.FindRunOrTurnAsync(runId, cancellationToken) is not { } run)
             throw Unknown();
         await RefuseErasedAsync(caller, run, cancellationToken);
-        return caller.Owns(run.Requester, run.Tenant) ? run : throw Unknown();
+        return IsOwn(caller, run) ? run : throw Unknown();
     }
+
+    /// <summary>A run of an entry's schedule belongs to everyone who may manage that schedule.</summary>
+    private bool IsOwn(Caller caller, ToolRun run) =>
+        caller.Owns(run.Requester, run.Tenant)
+        || (
+            run.Requester.StartsWith(ToolSchedules.RequesterPrefix(run.Name), StringComparison.Ordinal)
+            && caller.Viewer.Is(MonitorRole.Operator)
+            && caller.Viewer.Tenants?.Contains(run.Tenant) != false
+            && EntryOf(caller, run) is not null
+        );
 
     /// <summary>Refuses a caller that lacks the role, and records the attempt. Null is no role.</summary>
     public async Task RequireAsync(Caller caller, MonitorRole? role, AuditEntry entry, CancellationToken cancellationToken)

@@ -9,6 +9,7 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
 {
     public const string Status = "run_status";
     public const string Cancel = "run_cancel";
+    public const string AllStates = "*";
 
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(25);
 
@@ -26,6 +27,9 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
 
     /// <summary>The names of the messages that a caller may send to its runs.</summary>
     public IReadOnlyList<string> Messages { get; init; } = [];
+
+    /// <summary>The names of the values that a caller may read when its runs show them, or <see cref="AllStates"/>.</summary>
+    public IReadOnlyList<string> States { get; init; } = [];
 
     /// <summary>Whether callers send turns to conversations instead of starting runs.</summary>
     public bool IsConversation { get; init; }
@@ -51,17 +55,45 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
 
     public bool Admits(Viewer viewer) => Role is not { } role || viewer.Is(role);
 
+    public bool Shows(string state) => States.Any(name => name == state || name == AllStates);
+
     /// <summary>A ballot names its policy with a version, such as <c>refund.3</c>.</summary>
     public bool Admits(BallotInfo ballot) => CallerBallots.Contains(ballot.Policy.Split('.')[0], StringComparer.Ordinal);
 
     /// <summary>Returns the plan for a call. Arguments become values in the inputs of steps, and nothing else.</summary>
-    public RunPlan PlanFor(JsonElement arguments) =>
+    /// <param name="arguments">A valid input.</param>
+    /// <param name="agentInputs">The input schemas that the agents have announced, by step id.</param>
+    public RunPlan PlanFor(JsonElement arguments, IReadOnlyDictionary<string, JsonElement?> agentInputs) =>
         Plan with
         {
-            Steps = [.. Plan.Steps.Select(step => step with { Input = IsAgent ? arguments : InputOf(step, arguments) })],
+            Steps = [.. Plan.Steps.Select(step => step with { Input = InputOf(step, arguments, agentInputs.GetValueOrDefault(step.Id)) })],
         };
 
-    private JsonElement InputOf(PlanStep step, JsonElement arguments)
+    /// <summary>Writes out the defaults that the host needs: those in the names of locks, and all for an agent's decision.</summary>
+    private JsonElement InputOf(PlanStep step, JsonElement arguments, JsonElement? agentInput)
+    {
+        List<string> named =
+        [
+            .. (step.Locks ?? [])
+                .Concat(step.Records ?? [])
+                .SelectMany(LockNames.Pointers)
+                .Where(pointer => step.InputFrom?.ContainsKey(JsonPointer.Tokens(pointer)[0]) is not true),
+        ];
+        var input = IsAgent
+            ? SchemaDefaults.At(arguments, InputSchema, named)
+            : Bound(step, SchemaDefaults.At(arguments, InputSchema, named.SelectMany(pointer => ArgumentsAt(step, pointer))));
+        return IsAgent && step.Decision is not null ? SchemaDefaults.All(input, agentInput) : SchemaDefaults.At(input, agentInput, named);
+    }
+
+    /// <summary>Translates a pointer into a step's input to one into the arguments, unless the plan has a value there.</summary>
+    private IEnumerable<string> ArgumentsAt(PlanStep step, string pointer) =>
+        from binding in Bindings
+        let member = JsonPointer.Append("", binding.Member)
+        where binding.Step == step.Id && $"{pointer}/".StartsWith($"{member}/", StringComparison.Ordinal)
+        where step.Input is not { } written || JsonPointer.Find(written, pointer) is null
+        select binding.Pointer + pointer[member.Length..];
+
+    private JsonElement Bound(PlanStep step, JsonElement arguments)
     {
         var members = step.Input?.Deserialize<OrderedDictionary<string, JsonElement>>() ?? [];
         foreach (var binding in Bindings.Where(binding => binding.Step == step.Id))

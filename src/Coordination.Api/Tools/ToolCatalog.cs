@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Text;
 using System.Text.Json;
 using Coordination.Contracts.V1;
@@ -22,7 +23,7 @@ internal sealed class ToolCatalog(IReadOnlyList<ServedTool> tools, Reads reads)
     public async Task<IReadOnlyList<ResolvedTool>> ResolveAsync(Func<ServedTool, bool> filter, CancellationToken cancellationToken)
     {
         var chosen = tools.Where(filter).ToList();
-        string[] types = [.. chosen.Where(tool => tool.IsAgent).Select(tool => tool.Plan.Steps[0].AgentType)];
+        string[] types = [.. chosen.SelectMany(StepsWithSchemas).Select(step => step.AgentType)];
         Sql query = $"""
             SELECT agent_type, contract, input_schema, output_schema, COALESCE(retired_from <= {Sql.Now}, FALSE) AS is_retired,
               deprecated_from IS NOT NULL AS is_deprecated, announced_at
@@ -47,19 +48,21 @@ internal sealed class ToolCatalog(IReadOnlyList<ServedTool> tools, Reads reads)
         return chosen.ConvertAll(tool => Resolve(tool, announced));
     }
 
+    /// <summary>Returns the steps whose agents' schemas matter. In a plan, a schema only gives defaults for the names of locks.</summary>
+    private static IEnumerable<PlanStep> StepsWithSchemas(ServedTool tool) =>
+        tool.Plan.Steps.Where(step => tool.IsAgent || LockNames.AreUsed(step));
+
     private static ResolvedTool Resolve(ServedTool tool, IReadOnlyList<AnnouncedContract> announced)
     {
         var step = tool.Plan.Steps[0];
-        var all = announced
-            .Where(one => tool.IsAgent && one.AgentType == step.AgentType && one.Contract == (step.Contract ?? one.Contract))
-            .ToList();
-        if (all.Count == 0)
-            return new ResolvedTool(tool, tool.InputSchema, tool.OutputSchema);
-        var contract = Current(all);
+        var inputs = StepsWithSchemas(tool).ToDictionary(one => one.Id, one => Current(one, announced)?.Input, StringComparer.Ordinal);
+        if (!tool.IsAgent || Current(step, announced) is not { } contract)
+            return new ResolvedTool(tool, tool.InputSchema, tool.OutputSchema) { AgentInputs = inputs };
         var types = contract.Input is { } input ? JsonShape.Types(input) : [];
         var bound = tool with { Plan = tool.Plan with { Steps = [step with { Contract = contract.Contract }] } };
         return new ResolvedTool(bound, tool.InputSchema ?? contract.Input, tool.OutputSchema ?? contract.Output)
         {
+            AgentInputs = inputs,
             Fault =
                 types.Count == 0 || types.Contains("object")
                     ? null
@@ -71,8 +74,9 @@ internal sealed class ToolCatalog(IReadOnlyList<ServedTool> tools, Reads reads)
     /// Keeps a tool on its contract while a new version is rolled out, until the old one is deprecated or its workers are gone. If all are retired, the host
     /// rejects the run and names the successor.
     /// </summary>
-    private static AnnouncedContract Current(List<AnnouncedContract> contracts)
+    private static AnnouncedContract? Current(PlanStep step, IReadOnlyList<AnnouncedContract> announced)
     {
+        var contracts = announced.Where(one => one.AgentType == step.AgentType && one.Contract == (step.Contract ?? one.Contract)).ToList();
         var aliveSince = contracts.Max(one => one.AnnouncedAt) - TimeSpan.FromSeconds(90);
         return contracts
             .OrderBy(one => one.IsRetired)
@@ -80,7 +84,7 @@ internal sealed class ToolCatalog(IReadOnlyList<ServedTool> tools, Reads reads)
             .ThenBy(one => one.IsDeprecated)
             .ThenBy(one => one.Contract.Length)
             .ThenBy(one => one.Contract, StringComparer.Ordinal)
-            .First();
+            .FirstOrDefault();
     }
 
     /// <summary>A team's schema may be any text. One that is not a plain JSON object counts as absent.</summary>
@@ -104,6 +108,9 @@ internal sealed record ResolvedTool(ServedTool Tool, JsonElement? Input, JsonEle
     /// <summary>The argument that makes an MCP call safe to repeat.</summary>
     public const string RequestKey = "requestKey";
 
+    /// <summary>The input schemas that the agents have announced, by step id.</summary>
+    public IReadOnlyDictionary<string, JsonElement?> AgentInputs { get; init; } = ReadOnlyDictionary<string, JsonElement?>.Empty;
+
     /// <summary>Why the tool cannot be called; null if it can.</summary>
     public string? Fault { get; init; }
 
@@ -121,7 +128,7 @@ internal sealed record ResolvedTool(ServedTool Tool, JsonElement? Input, JsonEle
             throw new ToolRefusal(RefusalCode.Rejected, Fault);
         return Problems(arguments, name) is { Count: > 0 } problems
             ? throw ToolRefusal.Invalid(name, string.Join(" ", problems.Take(10).Select(problem => $"{problem.Path}: {problem.Message}")))
-            : Tool.PlanFor(arguments);
+            : Tool.PlanFor(arguments, AgentInputs);
     }
 
     private IReadOnlyList<ShapeProblem> Problems(JsonElement arguments, string name) =>

@@ -1,8 +1,5 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
-using Coordination.Contracts;
 using Coordination.Contracts.V1;
-using Coordination.Sagas.Runs;
 
 namespace Coordination.Api;
 
@@ -16,25 +13,24 @@ internal static class ToolEntry
         "name",
         "description",
         "agentType",
-        "contract",
+        .. EntryPlan.StepMembers,
         "plan",
         "arguments",
         "inputSchema",
         "outputSchema",
         "role",
-        "budget",
-        "deadlineMs",
+        .. EntryPlan.PlanMembers,
         "waitMs",
         "callerAnswers",
         "callerBallots",
         "messages",
+        "states",
         "conversation",
         "sharedKeys",
         "chat",
         "webhook",
     ];
 
-    private static readonly string[] PlanLimits = ["budget", "deadlineMs"];
     private static readonly JsonElement NoArguments = ToolJson.Of(new { type = "object", additionalProperties = false });
     private static readonly OrderedDictionary<string, MonitorRole?> Roles = new(
         [.. MonitorRoles.All.Select(role => new KeyValuePair<string, MonitorRole?>(MonitorRoles.NameOf(role), role)), new(AnyCaller, null)],
@@ -67,9 +63,9 @@ internal static class ToolEntry
             entry.Fault("agentType", isAgent ? "and plan exclude each other" : "is missing: a tool needs agentType or plan");
             return null;
         }
-        if (entry.Json(isAgent ? "arguments" : "contract") is not null)
-            entry.Fault(isAgent ? "arguments" : "contract", isAgent ? "applies only to a plan" : "applies only to agentType");
-        if (PlanOf(entry, IsName(name) ? name : "tool", problems) is not { } plan)
+        foreach (var misplaced in (isAgent ? ["arguments"] : EntryPlan.StepMembers).Where(member => entry.Json(member) is not null))
+            entry.Fault(misplaced, isAgent ? "applies only to a plan" : "applies only to agentType");
+        if (EntryPlan.Read(entry, IsName(name) ? name : "tool", entry.Json("agentType"), problems) is not { } plan)
             return null;
         var tool = new ServedTool(name, description, plan)
         {
@@ -91,6 +87,7 @@ internal static class ToolEntry
             CallerAnswers = entry.Texts("callerAnswers"),
             CallerBallots = entry.Texts("callerBallots"),
             Messages = entry.Texts("messages"),
+            States = entry.Texts("states"),
             IsConversation = entry.Flag("conversation") || chat is not null,
             SharedKeys = entry.Flag("sharedKeys"),
             Chat = chat is null ? null : new ChatPointers(chat.RequiredText("text"), chat.RequiredText("reply")),
@@ -98,6 +95,8 @@ internal static class ToolEntry
         };
         if (tool.Messages.Any(name => !IsName(name) || name.Any(char.IsAsciiLetterUpper)))
             entry.Fault("messages", "must list names of 1 to 64 of the characters a-z 0-9 _ -");
+        if (tool.States.Any(name => name != ServedTool.AllStates && (string.IsNullOrWhiteSpace(name) || name.Contains('*'))))
+            entry.Fault("states", "must list whole names, or \"*\" for all");
         if (tool.CallerBallots.Any(name => !IsName(name) || name.Any(char.IsAsciiLetterUpper)))
             entry.Fault("callerBallots", "must list the names of policies, without their versions");
         if (tool is { IsConversation: true, IsAgent: false })
@@ -113,56 +112,6 @@ internal static class ToolEntry
 
     private static bool IsName(string name) =>
         name.Length is >= 1 and <= 64 && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '-');
-
-    /// <summary>Builds the plan's JSON, and validates it as the host validates a submission.</summary>
-    private static RunPlan? PlanOf(StrictObject entry, string name, List<Problem> problems)
-    {
-        var step = new
-        {
-            id = "call",
-            agentType = entry.Json("agentType"),
-            contract = entry.Json("contract"),
-        };
-        if (JsonSerializer.SerializeToNode(entry.Json("plan") ?? ToolJson.Of(new { name, steps = new[] { step } })) is not JsonObject plan)
-        {
-            entry.Fault("plan", "must be an object, a plan");
-            return null;
-        }
-        foreach (var limit in PlanLimits.Where(limit => entry.Json(limit) is not null))
-        {
-            if (!plan.TryAdd(limit, JsonSerializer.SerializeToNode(entry.Json(limit))))
-                entry.Fault(limit, "is also set in the plan: keep one");
-        }
-        var contract = ContractCatalog.Find("run.submit.v2")!;
-        var message = JsonSerializer.SerializeToUtf8Bytes(
-            new
-            {
-                runId = Guid.AllBitsSet,
-                plan,
-                requester = name,
-            },
-            ToolJson.Options
-        );
-        var reading = ContractReader.Read(contract.Id, $"{contract.Minor}", message, BodyLimits.WholeMessage);
-        var read = reading.Ok ? ((SubmitRun)reading.Message!).Plan : null;
-        var found = read is null ? reading.Problems : PlanCheck.BeforeSubmission(read);
-        problems.AddRange(found.Select(problem => InFile(entry, problem)));
-        return found.Count == 0 ? read : null;
-    }
-
-    private static Problem InFile(StrictObject entry, Problem problem)
-    {
-        var prefix =
-            entry.Json("plan") is null && problem.Path.StartsWith("plan.steps[0].", StringComparison.Ordinal) ? "plan.steps[0]."
-            : PlanLimits.Any(limit => entry.Json(limit) is not null && problem.Path.StartsWith($"plan.{limit}", StringComparison.Ordinal))
-                ? "plan."
-            : "";
-        var path = entry.Place(problem.Path[prefix.Length..]);
-        var rule = problem.Message.StartsWith(problem.Path, StringComparison.Ordinal)
-            ? problem.Message[problem.Path.Length..]
-            : $": {problem.Message}";
-        return problem with { Path = path, Message = $"{path}{rule.TrimEnd('.')}." };
-    }
 
     private static List<ArgumentBinding> Bindings(StrictObject entry, RunPlan plan, JsonElement schema)
     {

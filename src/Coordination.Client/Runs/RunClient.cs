@@ -25,7 +25,7 @@ public sealed partial class RunClient
         this.units = units;
         queries = new RunQueries(units);
         var bodies = new BodyStore(units);
-        results = new RunResults(queries, bodies, time, here);
+        results = new RunResults(queries, new TreeWaits(units), bodies, time, here);
         QuestionWaits = new QuestionWaits(queries, results, time);
         feeds = new RunFeeds(units, queries, results, time);
         submissions = new RunSubmissions(units, envelopes, queries, results, bodies, new AdmissionGate(units, time));

@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace Coordination.Client;
 
 /// <summary>Reads and awaits runs, and resolves their externally stored outputs.</summary>
-internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvider time, EndsHere here)
+internal sealed class RunResults(RunQueries queries, TreeWaits waits, BodyStore bodies, TimeProvider time, EndsHere here)
 {
     private const long MostOutputBytes = 64 * 1024 * 1024;
     private static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
@@ -61,8 +61,9 @@ internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvi
 
             if (time.GetElapsedTime(started) >= timeout)
             {
+                var reason = run is null ? "" : await waits.SentenceAsync(run.JoinedRunId ?? runId, cancellationToken);
                 throw new TimeoutException(
-                    $"Run {runId} has not ended after {timeout.TotalSeconds:0.#} s; it is {run?.Status ?? (unavailable is null ? "not known yet, so check that a host is running" : "not known: the database is not responding")}.",
+                    $"Run {runId} has not ended after {timeout.TotalSeconds:0.#} s; it is {run?.Status ?? (unavailable is null ? "not known yet, so check that a host is running" : "not known: the database is not responding")}.{reason}",
                     unavailable
                 );
             }

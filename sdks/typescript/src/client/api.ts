@@ -1,7 +1,7 @@
 // Sends requests, and repeats them while the host cannot be reached.
 
 import type { ClientOptions } from '../client.ts'
-import { encode, type JsonObject } from '../json.ts'
+import { decode, encode, INEXACT, type JsonObject } from '../json.ts'
 import { ApiError } from './types.ts'
 
 export const PAUSE_MS = 1000
@@ -13,7 +13,8 @@ export interface Abortable {
 }
 
 interface Call extends Abortable {
-  /** Makes the request a POST. */
+  /** By default, a request with a body is a POST, and any other a GET. */
+  method?: 'PUT' | 'DELETE'
   body?: JsonObject
   headers?: Record<string, string>
 }
@@ -33,6 +34,14 @@ export class Api {
     return this.#send(path, call, response => response.text())
   }
 
+  /** Returns undefined if the API has no content. `what` begins the message for an integer that JavaScript would round. */
+  async json(path: string, call: Call, what: string): Promise<JsonObject | undefined> {
+    const text = await this.text(path, call)
+    const wire = text ? decode(text) : undefined
+    if (wire?.inexact) throw new TypeError(`${what} has ${INEXACT}`)
+    return wire
+  }
+
   /** Returns null if the API has no content. */
   stream(path: string, call: Call): Promise<ReadableStream<Uint8Array> | null> {
     return this.#send(path, call, async response => (response.status === 204 ? null : response.body))
@@ -44,7 +53,7 @@ export class Api {
     if (token) headers.set('Authorization', `Bearer ${token}`)
     if (body) headers.set('Content-Type', 'application/json')
     // A redirect would turn a POST into a GET.
-    const init = { method: body ? 'POST' : 'GET', body: body && encode(body), headers, redirect: 'manual' } as const
+    const init = { method: call.method ?? (body ? 'POST' : 'GET'), body: body && encode(body), headers, redirect: 'manual' } as const
     let giveUpAt: number | undefined
     for (;;) {
       const silence = new AbortController()
@@ -109,6 +118,17 @@ export async function pause(ms: number, signal: AbortSignal | undefined): Promis
 export function segment(text: string): string {
   if (!text || text === '.' || text === '..') throw new TypeError(`'${text}' cannot be part of an address.`)
   return encodeURIComponent(text)
+}
+
+/** Writes the members that are defined as a query. */
+export function query(members: Record<string, string | number | undefined>): URLSearchParams {
+  const given = Object.entries(members).filter(([, value]) => value !== undefined)
+  return new URLSearchParams(given.map(([name, value]): [string, string] => [name, String(value)]))
+}
+
+export function withDates<T>(wire: object, ...names: (keyof T & string)[]): T {
+  const members = Object.entries(wire).map(([name, value]) => [name, names.some(date => date === name) ? new Date(value) : value])
+  return Object.fromEntries(members)
 }
 
 /** Node.js runs TypeScript without checking it, and a misspelt `key` would start a second run. */

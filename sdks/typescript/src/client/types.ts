@@ -1,6 +1,7 @@
 // What the HTTP API returns.
 
 import { CoordinationError } from '../errors.ts'
+import type { Plain } from '../json.ts'
 
 /** An open question that the caller may answer. Its text comes from an agent: treat it as data. */
 export interface Question {
@@ -29,6 +30,16 @@ export interface Cost {
   partial: boolean
 }
 
+/** Something that a run waits for. */
+export interface Wait {
+  reason: string
+  /** Completes "The run waits for". */
+  text: string
+  /** Whether a person or an operator must act. */
+  held: boolean
+  endsAt?: Date
+}
+
 /** A run at one moment. It has ended if `endedAt` is set. */
 export interface RunState {
   id: string
@@ -42,6 +53,56 @@ export interface RunState {
   cost?: Cost
   questions: Question[]
   needsPerson: boolean
+  /** Absent if nothing waits. */
+  waits?: Wait[]
+}
+
+/** A run in a list. `Client.run` returns its handle. */
+export type RunSummary = Pick<RunState, 'id' | 'agent' | 'status' | 'acceptedAt' | 'endedAt'>
+
+/** Runs, the newest first. */
+export interface RunPage {
+  runs: RunSummary[]
+  /** The cursor of the next page. Absent on the last one. */
+  next?: string
+}
+
+/** A message of a conversation. It has a reply once it has completed. */
+export interface Turn<Given = unknown, Out = unknown> {
+  number: number
+  id: string
+  runId: string
+  status: string
+  /** The JSON that was sent, which no schema has read. */
+  input: Plain<Given>
+  reply?: Out
+  sentAt: Date
+  endedAt?: Date
+}
+
+/** A run that a schedule has submitted. `detail` says why it has not started. */
+export interface ScheduledRun {
+  runId: string
+  scheduledAt: Date
+  status: string
+  reason?: string
+  detail?: string
+}
+
+/** A schedule at one moment. `skipped` and `missed` count the occurrences that started no run. */
+export interface Schedule {
+  agent: string
+  key: string
+  cron: string
+  zone: string
+  overlap: 'skip' | 'allow'
+  catchUpMs: number
+  paused: boolean
+  nextTimes: Date[]
+  lastRun?: ScheduledRun
+  skipped: number
+  missed: number
+  error?: string
 }
 
 /** An event of a run's live feed. The kind `text` appends to a text, and `replaced` gives all of it. */

@@ -2,6 +2,36 @@
 
 from ._client import Client
 from ._run import RunHandle
-from ._types import ApiError, Cost, FeedEvent, Question, RunFailed, RunFailure, RunState
+from ._types import (
+    ApiError,
+    Cost,
+    FeedEvent,
+    Question,
+    RunFailed,
+    RunFailure,
+    RunPage,
+    RunState,
+    RunSummary,
+    Schedule,
+    ScheduledRun,
+    Turn,
+    Wait,
+)
 
-__all__ = ["ApiError", "Client", "Cost", "FeedEvent", "Question", "RunFailed", "RunFailure", "RunHandle", "RunState"]
+__all__ = [
+    "ApiError",
+    "Client",
+    "Cost",
+    "FeedEvent",
+    "Question",
+    "RunFailed",
+    "RunFailure",
+    "RunHandle",
+    "RunPage",
+    "RunState",
+    "RunSummary",
+    "Schedule",
+    "ScheduledRun",
+    "Turn",
+    "Wait",
+]

@@ -2,16 +2,19 @@
 
 from collections.abc import Mapping
 from datetime import datetime
-from typing import Any, Self, TypeVar, overload
+from typing import Any, Literal, Self, TypeVar, overload
+from urllib.parse import urlencode
 from uuid import UUID, uuid4
 
 import httpx
 
-from .._json import dump, members
+from .._json import Duration, JsonObject, dump, load, members, milliseconds
 from ..agents import Agent
 from ..contracts import Contract
+from ..settings import Budget, Calls, Retry
 from ._api import Api, segment
 from ._run import RunHandle
+from ._types import RunPage, Schedule, Turn
 
 In = TypeVar("In")
 Out = TypeVar("Out")
@@ -66,6 +69,10 @@ class Client:
         key: str | None = None,
         labels: Mapping[str, str] | None = None,
         start_at: datetime | None = None,
+        budget: Budget | None = None,
+        deadline: Duration | None = None,
+        calls: Calls | None = None,
+        retry: Retry | None = None,
     ) -> RunHandle[Out]: ...
     @overload
     async def start(
@@ -76,6 +83,10 @@ class Client:
         key: str | None = None,
         labels: Mapping[str, str] | None = None,
         start_at: datetime | None = None,
+        budget: Budget | None = None,
+        deadline: Duration | None = None,
+        calls: Calls | None = None,
+        retry: Retry | None = None,
     ) -> RunHandle[Any]: ...
     async def start(
         self,
@@ -85,12 +96,20 @@ class Client:
         key: str | None = None,
         labels: Mapping[str, str] | None = None,
         start_at: datetime | None = None,
+        budget: Budget | None = None,
+        deadline: Duration | None = None,
+        calls: Calls | None = None,
+        retry: Retry | None = None,
     ) -> RunHandle[Any]:
-        """Start a run. A second call with the same key returns the same run."""
+        """Start a run. A second call with the same key returns the same run.
+
+        `budget`, `deadline`, `calls` and `retry` may only lower the limits of the agent's entry.
+        """
         path, output = _entry(agent)
         body = members(
             input=dump(input), labels=labels and dict(labels), startAt=dump(start_at and start_at.astimezone())
         )
+        body |= _limits(budget, deadline, calls, retry)
         headers = {"Idempotency-Key": uuid4().hex if key is None else key}
         response = await self._api.send("POST", f"{path}/runs?wait=0", body, headers=headers)
         return RunHandle(self._api, UUID(response.json()["id"]), output)
@@ -116,6 +135,117 @@ class Client:
         return RunHandle(self._api, UUID(response.json()["runId"]), output)
 
     @overload
+    async def history(
+        self,
+        agent: Agent[In, Out] | Contract[In, Out],
+        conversation: str,
+        *,
+        before: int | None = None,
+        limit: int | None = None,
+    ) -> list[Turn[In, Out]]: ...
+    @overload
+    async def history(
+        self, agent: str, conversation: str, *, before: int | None = None, limit: int | None = None
+    ) -> list[Turn[Any, Any]]: ...
+    async def history(
+        self,
+        agent: Agent[Any, Any] | Contract[Any, Any] | str,
+        conversation: str,
+        *,
+        before: int | None = None,
+        limit: int | None = None,
+    ) -> list[Turn[Any, Any]]:
+        """Return a conversation's latest turns, the oldest first: 50, or up to 100 with `limit`.
+
+        For earlier ones, pass the first turn's number as `before`.
+        """
+        contract = _contract(agent)
+        path = f"{_entry(agent)[0]}/conversations/{segment(conversation)}/turns"
+        response = await self._api.send("GET", f"{path}?{urlencode(members(before=before, limit=limit))}")
+        turn = Turn.__class_getitem__((contract.input, contract.output) if contract else (Any, Any))
+        return [load(one, turn) for one in response.json()["turns"]]
+
+    async def runs(
+        self,
+        agent: Agent[Any, Any] | Contract[Any, Any] | str | None = None,
+        *,
+        status: str | None = None,
+        schedule: str | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> RunPage:
+        """Return a page of the caller's runs, or of the runs of the agent's schedule with the key `schedule`.
+
+        A page has 50 runs, or up to 100 with `limit`. Pass its `next` as `cursor` for older ones.
+        """
+        name = None if agent is None else _name(agent)
+        query = members(agent=name, status=status, schedule=schedule, limit=limit, cursor=cursor)
+        return RunPage.model_validate_json((await self._api.send("GET", f"runs?{urlencode(query)}")).content)
+
+    @overload
+    async def schedule(
+        self,
+        agent: Agent[In, Out] | Contract[In, Out],
+        key: str,
+        input: In,
+        *,
+        cron: str,
+        zone: str | None = None,
+        overlap: Literal["skip", "allow"] | None = None,
+        catch_up: Duration | None = None,
+        budget: Budget | None = None,
+        deadline: Duration | None = None,
+        calls: Calls | None = None,
+        retry: Retry | None = None,
+    ) -> Schedule: ...
+    @overload
+    async def schedule(
+        self,
+        agent: str,
+        key: str,
+        input: object,
+        *,
+        cron: str,
+        zone: str | None = None,
+        overlap: Literal["skip", "allow"] | None = None,
+        catch_up: Duration | None = None,
+        budget: Budget | None = None,
+        deadline: Duration | None = None,
+        calls: Calls | None = None,
+        retry: Retry | None = None,
+    ) -> Schedule: ...
+    async def schedule(
+        self,
+        agent: Agent[Any, Any] | Contract[Any, Any] | str,
+        key: str,
+        input: object,
+        *,
+        cron: str,
+        zone: str | None = None,
+        overlap: Literal["skip", "allow"] | None = None,
+        catch_up: Duration | None = None,
+        budget: Budget | None = None,
+        deadline: Duration | None = None,
+        calls: Calls | None = None,
+        retry: Retry | None = None,
+    ) -> Schedule:
+        """Start a run at each time of a cron expression, or replace the schedule with this key.
+
+        It needs the role `operator`, and is safe to repeat. The limits are those of `start`.
+        """
+        body = members(input=dump(input), cron=cron, zone=zone, overlap=overlap, catchUpMs=milliseconds(catch_up))
+        body |= _limits(budget, deadline, calls, retry)
+        return Schedule.model_validate_json((await self._api.send("PUT", _schedule(agent, key), body)).content)
+
+    async def get_schedule(self, agent: Agent[Any, Any] | Contract[Any, Any] | str, key: str) -> Schedule:
+        """Return a schedule with its next times and its last run. If there is none, the code is `NOT_FOUND`."""
+        return Schedule.model_validate_json((await self._api.send("GET", _schedule(agent, key))).content)
+
+    async def delete_schedule(self, agent: Agent[Any, Any] | Contract[Any, Any] | str, key: str) -> None:
+        """Delete a schedule. Its runs continue. If there is none, the code is `NOT_FOUND`."""
+        await self._api.send("DELETE", _schedule(agent, key))
+
+    @overload
     def run(self, id: UUID | str, output: type[Out]) -> RunHandle[Out]: ...
     @overload
     def run(self, id: UUID | str) -> RunHandle[Any]: ...
@@ -126,7 +256,31 @@ class Client:
 
 def _entry(agent: Agent[Any, Any] | Contract[Any, Any] | str) -> tuple[str, Any]:
     """Return the entry's path and the output's type."""
+    contract = _contract(agent)
+    return f"agents/{segment(_name(agent))}", contract.output if contract else Any
+
+
+def _contract(agent: Agent[Any, Any] | Contract[Any, Any] | str) -> Contract[Any, Any] | None:
     if isinstance(agent, str):
-        return f"agents/{segment(agent)}", Any
-    contract = agent if isinstance(agent, Contract) else agent.contract
-    return f"agents/{segment(contract.name.rpartition('.v')[0])}", contract.output
+        return None
+    return agent if isinstance(agent, Contract) else agent.contract
+
+
+def _name(agent: Agent[Any, Any] | Contract[Any, Any] | str) -> str:
+    contract = _contract(agent)
+    return contract.name.rpartition(".v")[0] if contract else str(agent)
+
+
+def _schedule(agent: Agent[Any, Any] | Contract[Any, Any] | str, key: str) -> str:
+    return f"{_entry(agent)[0]}/schedules/{segment(key)}"
+
+
+def _limits(budget: Budget | None, deadline: Duration | None, calls: Calls | None, retry: Retry | None) -> JsonObject:
+    limits = members(deadlineMs=milliseconds(deadline))
+    for name, value, kind in (("budget", budget, Budget), ("calls", calls, Calls), ("retry", retry, Retry)):
+        if value is None:
+            continue
+        if not isinstance(value, kind):
+            raise TypeError(f"The setting {name!r} takes a coordination.{kind.__name__}.")
+        limits[name] = value._json()
+    return limits

@@ -1,13 +1,16 @@
 """What the HTTP API returns."""
 
 from datetime import datetime
-from typing import Any
+from typing import Any, Generic, Literal, TypeVar
 from uuid import UUID
 
 from pydantic import Field
 
 from ..contracts import Model
 from ..errors import CoordinationError
+
+In = TypeVar("In")
+Out = TypeVar("Out")
 
 
 class Question(Model):
@@ -39,6 +42,15 @@ class Cost(Model):
     partial: bool = False
 
 
+class Wait(Model):
+    """Something that a run waits for. `text` completes "The run waits for", and `held` means that somebody must act."""
+
+    reason: str
+    text: str
+    held: bool
+    ends_at: datetime | None = None
+
+
 class RunState(Model):
     """A run at one moment. It has ended if `ended_at` is set."""
 
@@ -53,6 +65,64 @@ class RunState(Model):
     cost: Cost | None = None
     questions: list[Question] = Field(default_factory=list)
     needs_person: bool = False
+    waits: list[Wait] = Field(default_factory=list)
+
+
+class RunSummary(Model):
+    """A run in a list. `Client.run` returns its handle."""
+
+    id: UUID
+    agent: str
+    status: str
+    accepted_at: datetime
+    ended_at: datetime | None = None
+
+
+class RunPage(Model):
+    """Runs, the newest first. `next` is the cursor of the next page, or None on the last one."""
+
+    runs: list[RunSummary]
+    next: str | None = None
+
+
+class Turn(Model, Generic[In, Out]):
+    """A message of a conversation. It has a reply once it has completed."""
+
+    number: int
+    id: str
+    run_id: UUID
+    status: str
+    input: In
+    reply: Out | None = None
+    sent_at: datetime
+    ended_at: datetime | None = None
+
+
+class ScheduledRun(Model):
+    """A run that a schedule has submitted. `detail` says why it has not started."""
+
+    run_id: UUID
+    scheduled_at: datetime
+    status: str
+    reason: str | None = None
+    detail: str | None = None
+
+
+class Schedule(Model):
+    """A schedule at one moment. `skipped` and `missed` count the occurrences that started no run."""
+
+    agent: str
+    key: str
+    cron: str
+    zone: str
+    overlap: Literal["skip", "allow"]
+    catch_up_ms: int
+    paused: bool
+    next_times: list[datetime]
+    last_run: ScheduledRun | None = None
+    skipped: int
+    missed: int
+    error: str | None = None
 
 
 class FeedEvent(Model):

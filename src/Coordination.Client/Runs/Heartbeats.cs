@@ -1,4 +1,4 @@
-namespace Coordination.Operations;
+namespace Coordination.Client;
 
 /// <summary>Judges a worker instance by the time since its last announcement.</summary>
 internal static class Heartbeats
