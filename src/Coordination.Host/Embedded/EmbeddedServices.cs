@@ -60,6 +60,7 @@ internal static class EmbeddedServices
                 agentType = agent.Type,
                 contract = agent.Contract,
                 role,
+                states = (string[])["*"],
             };
             api.Entries.Add(ToolJson.Of(entry));
         }
