@@ -299,3 +299,24 @@ WHERE (s.attempt, s.epoch, s.number) < (excluded.attempt, excluded.epoch, exclud
         INSERT INTO coordination.feed_event (root_id, seq, run_id, step_id, type, at, name, text) VALUES (p_root, COALESCE((SELECT max(e.seq) FROM coordination.feed_event e WHERE e.root_id = p_root), 0) + 1, p_run, p_step, p_type, clock_timestamp(), p_name, p_text);
     END LOOP;
 END $function$;
+
+CREATE OR REPLACE FUNCTION coordination.run_state(p_run uuid, p_name text)
+ RETURNS bytea
+ LANGUAGE plpgsql
+ STABLE SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET jit TO 'off'
+AS $function$
+DECLARE
+    p_is_team boolean := coordination.feed_caller_is_team('SELECT');
+    p_watched uuid;
+BEGIN
+    SELECT r.run_id INTO p_watched FROM coordination.run r
+    WHERE (NOT p_is_team OR strpos(r.watched_by, chr(10) || SESSION_USER || chr(10)) > 0) AND r.run_id = COALESCE(
+        (SELECT own.run_id FROM coordination.run own WHERE own.run_id = p_run),
+        (SELECT j.joined_run_id FROM coordination.run_join j WHERE j.run_id = p_run));
+    RETURN (
+        SELECT e.result FROM coordination.effect_journal e
+        WHERE e.run_id = p_watched AND e.kind = 'decision' AND e.effect_key IS NULL AND e.tool = 'shown:' || p_name AND e.result IS NOT NULL
+        ORDER BY e.seq DESC LIMIT 1);
+END $function$;

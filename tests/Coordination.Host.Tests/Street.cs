@@ -333,6 +333,8 @@ public sealed class Street : IAsyncLifetime
                 };
                 await context.AskPersonAsync("pay", question, cancellationToken);
             }
+            if (input.Note == "show")
+                context.Show(context.StepId, input.Cents);
             if (input.Note == "ask")
                 context.Ask<bool>("pay", Question);
             if (context.AgentType == "blue-work")
@@ -340,8 +342,12 @@ public sealed class Street : IAsyncLifetime
             return await context.Effect(Pay, input, (_, _) => Task.FromResult(input), decision: context.Decision);
         }
 
-        public Task CompensateAsync(Parcel input, Parcel output, AgentContext context, CancellationToken cancellationToken) =>
-            context.Effect(Pay, -input.Cents, (_, _) => Task.FromResult(true));
+        public Task CompensateAsync(Parcel input, Parcel output, AgentContext context, CancellationToken cancellationToken)
+        {
+            if (input.Note == "show")
+                context.Show(context.StepId, -input.Cents);
+            return context.Effect(Pay, -input.Cents, (_, _) => Task.FromResult(true));
+        }
     }
 
     /// <summary>Is for a refund; of a slow question all but one wait for the ballot's gate.</summary>

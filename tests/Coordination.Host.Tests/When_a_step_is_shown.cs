@@ -31,7 +31,8 @@ public sealed class When_a_step_is_shown
 
         var text = (await ShowAsync("--step", "ask")).Out.ReplaceLineEndings("\n");
         text.ShouldContain("input\n  | {\"text\":\"How much?\"}\ncall 1       large-1, succeeded");
-        text.ShouldContain("user\n  | How much?\nassistant\n  | 49.90?[2J\n  | output\noutput\n  | {\"text\":\"done\"}");
+        text.ShouldContain("user\n  | How much?\nassistant\n  | 49.90?[2J\n  | output\nshown        stage\n");
+        text.ShouldContain("stage\n  | asked?[2J\noutput\n  | {\"text\":\"done\"}");
         var step = (await ShowAsync("--transcript", "--json")).Json.GetProperty("transcript")[0];
         step.GetProperty("entries")[0].GetProperty("call").GetProperty("finishReason").GetString().ShouldBe("stop");
         (await ShowAsync("--json")).Json.TryGetProperty("transcript", out _).ShouldBeFalse();
@@ -49,6 +50,7 @@ public sealed class When_a_step_is_shown
         {
             using var model = new Model();
             await context.Ask(model, [new(ChatRole.User, input.Text)]);
+            context.Show("stage", "asked\e[2J");
             return new Line("done");
         }
     }

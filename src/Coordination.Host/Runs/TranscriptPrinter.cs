@@ -25,6 +25,11 @@ internal sealed class TranscriptPrinter(Output output)
             Quote("human answer", TextOf(entry.Answer?.Value));
         }
         Line("note", step.Notice);
+        foreach (var value in step.Payloads.Where(payload => payload.Kind == ShownReads.Kind))
+        {
+            Line("shown", value.Name);
+            output.Line(Harmless.Quoted(TextOf(value.Body) ?? "null"));
+        }
         Payloads(step, "output", "output");
         Payloads(step, "undo-input", "compensation input");
         Line("failure", step.Reason is null ? null : $"{step.Reason}: {step.Detail}");

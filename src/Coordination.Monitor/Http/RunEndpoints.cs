@@ -282,7 +282,7 @@ internal static class RunEndpoints
             new AuditEntry(Admission.Of(context), "payload.read", $"run {file.Run.RunId}", file.Run.RunId, "done"),
             stop
         );
-        return Answer.Of(RunPayloads.Of(file, await page.BodiesAsync(file.Run.RunId, stop)));
+        return Answer.Of(await page.PayloadsAsync(file, stop));
     }
 
     private static RunFile StepOf(RunFile file, string step) =>
@@ -333,7 +333,7 @@ internal static class RunEndpoints
         if (viewer.Is(MonitorRole.PayloadReader))
         {
             await audit.WriteAsync(new AuditEntry(viewer, "payload.read", $"export of run {file.Run.RunId}", file.Run.RunId, "done"), stop);
-            payloads = RunPayloads.Of(file, await page.BodiesAsync(file.Run.RunId, stop));
+            payloads = await page.PayloadsAsync(file, stop);
         }
         var journal = new List<JournalRow>();
         while (

@@ -291,6 +291,7 @@ internal static class TableRights
         "record_spend",
         "reserve_run",
         "run_acts",
+        "run_state",
         "standing_acts",
         "store_body",
     ];

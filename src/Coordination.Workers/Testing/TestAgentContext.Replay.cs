@@ -127,6 +127,8 @@ public sealed partial class TestAgentContext
         var records = all.FindAll(record =>
             !Checkpoints.IsAgents(record) || (withCheckpoints && (record.Attempt, record.Epoch) != lastWriter)
         );
+        // The test reads what the replayed code shows.
+        records.RemoveAll(record => ShownState.NameIn(record) is not null);
         var recorded = new MemoryJournal(all is [var first, ..] ? new ClockFrom(first.At) : TimeProvider.System, records);
         var context = new TestAgentContext(recorded)
         {

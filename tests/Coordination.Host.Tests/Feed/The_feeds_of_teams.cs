@@ -40,6 +40,26 @@ public sealed class The_feeds_of_teams(Intruders intruders)
     }
 
     [Fact]
+    public async Task Only_the_submitter_reads_the_values_that_other_teams_show_in_steps_and_compensations()
+    {
+        var plan = Plan.Named("shows")
+            .Step("paid", "red-work", new Street.Parcel(1, "show"), compensate: true)
+            .Step("slow", "blue-work", new Street.Parcel(2), after: ["paid"]);
+        var run = await Street.Shop.SubmitAsync(plan, null, Cancel);
+        await intruders.UntilAsync($"SELECT '' FROM coordination.step_claim WHERE run_id = '{run}' AND step_id = 'slow'");
+
+        (await Street.Shop.GetStateAsync<int>(run, "paid", Cancel)).ShouldBe(1);
+        foreach (var team in new[] { "near", "far", "red", "desk" })
+        {
+            await using var program = Client(team);
+            (await program.GetRequiredService<RunClient>().GetStateJsonAsync(run, "paid", Cancel)).ShouldBeNull(team);
+        }
+        await Street.Shop.CancelAsync(run, "ana", cancellationToken: Cancel);
+        await Street.Shop.WaitAsync(run, Street.Patience, Cancel);
+        (await Street.Shop.GetStateAsync<int>(run, "paid", Cancel)).ShouldBe(-1, "the compensation's value");
+    }
+
+    [Fact]
     public async Task A_write_that_is_malformed_or_too_long_is_ignored()
     {
         var run = await intruders.VictimAsync();

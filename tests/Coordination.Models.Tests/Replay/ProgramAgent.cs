@@ -9,6 +9,9 @@ namespace Coordination.Models.Tests.Replay;
 /// <summary>Executes a program as an agent would. The losers of a race go on, and are awaited at the end of the enclosing turn, call or step.</summary>
 internal sealed class ProgramAgent(AgentContext context, World world, bool namesBranches)
 {
+    /// <summary>Begins the name of a value that an effect's function shows.</summary>
+    public const string InFunction = "in ";
+
     private static readonly Contracts.AgentContract<ChildInput, string> ChildContract = new("child");
 
     private static readonly EffectTool Pay = new("pay", EffectClass.Keyed) { Scope = ["path", "value"] };
@@ -228,15 +231,20 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
 
     private async Task<string> LoopAsync(Node node, string path, string value)
     {
+        ShowTurns(path, 0);
         var state = node.Op == Op.KeptLoop ? context.Kept(path, new Turn(0, value)) : new Turn(0, value);
         while (state.Number < 3)
         {
             state = new Turn(state.Number + 1, await JoinAsync(() => SequenceAsync(node, $"{path}t{state.Number}", state.Value)));
+            ShowTurns(path, state.Number);
             await (node.Op == Op.KeptLoop ? context.KeepAsync(path, state) : Task.CompletedTask);
         }
 
         return state.Value;
     }
+
+    /// <summary>Shows how many turns a loop has made. The name says whether the loop is in a function, which may be called again.</summary>
+    private void ShowTurns(string path, int turns) => context.Show(EffectScope.Current is null ? path : InFunction + path, turns);
 
     private async Task<string> SequenceAsync(Node node, string path, string value)
     {

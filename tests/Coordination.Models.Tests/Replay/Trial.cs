@@ -101,6 +101,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
             if (output.IsCompletedSuccessfully)
             {
                 Check(await output, execution);
+                await CheckShownAsync();
                 (await services.GetRequiredService<Ledger>().Bookings.CountAsync()).ShouldBe(1);
                 return true;
             }
@@ -196,6 +197,22 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
 
         sent.Except(journal.Messages.Unread).Except(world.Seen.Values).ShouldBeEmpty("a message was taken and lost");
         world.ModelAnswers.Except(world.Seen.Values).Where(_ => !hasCrashed).ShouldBeEmpty("a recorded model call was repeated");
+    }
+
+    /// <summary>Each loop ends with its last turn shown. Its count never falls, unless a delay or a repeated function makes it run again.</summary>
+    private async Task CheckShownAsync()
+    {
+        var loops = (await journal.LoadAsync(CancellationToken.None)).ToLookup(ShownState.NameIn);
+        foreach (var loop in loops.Where(loop => loop.Key is not null))
+        {
+            int[] turns = [.. loop.Select(record => JsonSerializer.Deserialize<int>(record.Result))];
+            turns[^1].ShouldBe(3, loop.Key);
+            if (hops == Hops.None && !loop.Key!.StartsWith(ProgramAgent.InFunction, StringComparison.Ordinal))
+                turns.ShouldBe([.. turns.Distinct().Order()], loop.Key);
+        }
+
+        if (program.Op is Op.Loop or Op.KeptLoop)
+            loops["p"].ShouldNotBeEmpty();
     }
 
     /// <summary>Lets some of what the step waits for happen. The worker may be away for longer than any wait.</summary>

@@ -49,6 +49,22 @@ public sealed class When_the_code_has_changed(Recorder recorder) : IClassFixture
     }
 
     [Fact]
+    public async Task Other_shown_values_are_no_difference_and_the_test_reads_the_new_ones()
+    {
+        static Code Showing(string name) =>
+            (_, context) =>
+            {
+                context.Show(name, 1);
+                return PayAsync(context, 49_900);
+            };
+        var replay = TestAgentContext.FromExport(await recorder.RecordAsync(Showing("old")), "step");
+
+        await Showing("new")(null!, replay);
+
+        (replay.Shown<int?>("old"), replay.Shown<int?>("new")).ShouldBe((null, 1));
+    }
+
+    [Fact]
     public async Task Another_model_or_option_is_a_difference()
     {
         static ChatOptions Options(string model, int tokens) => new() { ModelId = model, MaxOutputTokens = tokens };

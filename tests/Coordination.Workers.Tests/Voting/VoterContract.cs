@@ -126,6 +126,26 @@ public abstract partial class VoterContract : IAsyncLifetime
         Should.Throw<PermanentFailure>(asked.ReadSubject<Order>).Message.ShouldContain("subject");
     }
 
+    [Fact]
+    public async Task What_a_voter_shows_is_not_stored()
+    {
+        var node = await NodeAsync("a");
+        node.Script.Vote = async (_, context, _) =>
+        {
+            context.Show("leaning", "refund");
+            await context.Read("ledger", null, _ => Task.FromResult(1));
+            return VoteAnswer.For("refund");
+        };
+        var request = Request();
+        await node.DeliverAsync(VoteCommand.From(request));
+
+        (await VoteOfAsync(node, request)).Choice.ShouldBe("refund");
+
+        var records = await node.Get<JournalReader>().OfRunAsync(request.BallotId, after: 0, limit: 100, Token);
+        records.ShouldNotBeEmpty();
+        records.ShouldAllBe(record => ShownState.NameIn(record) == null);
+    }
+
     [Fact, Trait("req", "VOTE-03")]
     public async Task A_further_request_of_the_same_round_gets_no_second_vote_and_another_round_gets_its_own()
     {

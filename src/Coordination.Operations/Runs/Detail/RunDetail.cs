@@ -255,7 +255,11 @@ public sealed record Payloads(IReadOnlyList<Payload> Rows);
 
 /// <summary>A body. At, Seq: when it was used and by which entry; null: it came with the plan and was not used.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Payload(string StepId, string Kind, System.Text.Json.JsonElement? Body, int Bytes, DateTimeOffset? At, int? Seq);
+public sealed record Payload(string StepId, string Kind, System.Text.Json.JsonElement? Body, int Bytes, DateTimeOffset? At, int? Seq)
+{
+    /// <summary>The name of a shown value; null for the other kinds.</summary>
+    public string? Name { get; init; }
+}
 
 /// <summary>Where something is shown: a route below the prefix.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -223,6 +223,13 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
             cancellationToken
         );
 
+    /// <summary>Returns the run's shown values, followed by the steps' payloads.</summary>
+    public async Task<Payloads> PayloadsAsync(RunFile file, CancellationToken cancellationToken) =>
+        new([
+            .. await ShownReads.OfAsync(reads, file, cancellationToken),
+            .. RunPayloads.Of(file, await BodiesAsync(file.Run.RunId, cancellationToken)).Rows,
+        ]);
+
     /// <summary>Returns the steps' payloads. Externally stored values are loaded up to a total size; for the rest, only the size is returned.</summary>
     public async Task<IReadOnlyList<BodyRow>> BodiesAsync(Guid runId, CancellationToken cancellationToken)
     {

@@ -36,6 +36,7 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
         steps = steps[(steps.FindIndex(step => step.StepId == query.After) + 1)..]
             .FindAll(step => (query.Step ?? step.StepId) == step.StepId);
         var stored = RunPayloads.Of(file, await BodiesAsync(runId, cancellationToken)).Rows;
+        var shown = await ShownReads.OfAsync(reads, file, cancellationToken);
         var sources = file.Erasure is null ? await SourcesAsync(runId, cancellationToken) : [];
         var (rows, size) = (new List<StepTranscript>(), 0L);
         foreach (var step in steps.Take(query.Limit).TakeWhile(_ => size < TranscriptBuilder.MaxSize))
@@ -43,6 +44,7 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
             var payloads = new List<Payload>();
             foreach (var payload in PayloadsOf(step, starts.GetValueOrDefault(step.StepId), stored, sources))
                 payloads.Add(await WholeAsync(runId, payload, cancellationToken));
+            payloads.AddRange(shown.Where(value => value.StepId == step.StepId));
             var (records, more) = await journal.FirstAsync(file, step.StepId, cancellationToken);
             var built = TranscriptBuilder.Of(
                 await journal.WithResultsAsync(records, cancellationToken),

@@ -26,8 +26,10 @@ internal sealed record StepActivity(Guid RunId, string StepId)
     /// <summary>One of the problems that strict checks would have refused; null if there was none.</summary>
     public string? Warning { get; init; }
 
-    /// <summary>Excludes the records that only a replay reads, so that they do not count toward the limits of a page.</summary>
-    public static readonly Sql IsNotHistory = Sql.Raw($"(kind <> 'decision' OR coalesce(tool, '') <> '{JournalKind.HistoryTool}')");
+    /// <summary>Excludes the records that only a replay reads, and shown values, so that they do not count toward the limits of a page.</summary>
+    public static readonly Sql IsNotHistory = Sql.Raw(
+        $"(kind <> 'decision' OR (coalesce(tool, '') <> '{JournalKind.HistoryTool}' AND coalesce(tool, '') NOT LIKE '{ShownState.Prefix}%'))"
+    );
 
     /// <summary>A record's result. That of an intent is a part of the history.</summary>
     public static readonly Sql ResultWithoutHistory = Sql.Raw($"CASE WHEN kind <> '{JournalKind.Intent}' THEN result END");

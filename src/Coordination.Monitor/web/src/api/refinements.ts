@@ -97,7 +97,7 @@ export interface Refined {
   'OperationParameters.verdict': 'happened' | 'did-not-happen' | 'compensate'
   'OperationRequest.kind': OperationKind
   'ParentView.status': RunStatus
-  'Payload.kind': 'input' | 'output' | 'answer' | 'undo-input'
+  'Payload.kind': 'input' | 'output' | 'answer' | 'undo-input' | 'shown'
   'Problem.missingRole': Role
   'QueryClause.operator': ':' | '>' | '<' | '>=' | '<='
   'RunSummary.status': RunStatus

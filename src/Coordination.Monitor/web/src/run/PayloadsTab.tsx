@@ -17,6 +17,7 @@ const payloadWords: Record<string, string> = {
   output: 'output',
   answer: 'human answer',
   'undo-input': 'compensation input',
+  shown: 'shown value',
 }
 
 /** Read only by whoever may, and only when opened: each reading is written down. */
@@ -42,13 +43,13 @@ export const PayloadsTab = () => {
           <Empty icon="audit" title={detail.erasedAt ? 'The payloads were erased' : 'No payloads are stored'} />
         ) : (
           <div className="stack" style={{ gap: 20 }}>
-            <p className="muted">Payloads are listed in order of use. The audit log records that you read them.</p>
+            <p className="muted">Shown values come first, then payloads in order of use. The audit log records that you read them.</p>
             {data.rows.map((row, index) => (
               <Section
                 key={`${row.stepId} ${row.kind} ${row.seq} ${index}`}
                 title={
                   <>
-                    <Untrusted text={row.stepId} line /> · {payloadWords[row.kind] ?? words(row.kind)}
+                    <Untrusted text={row.stepId} line /> · {payloadWords[row.kind] ?? words(row.kind)} <Untrusted text={row.name} line />
                   </>
                 }
                 note={
