@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Runtime.Loader;
 using Coordination.Contracts;
 using Coordination.Host.CommandLine;
+using Coordination.Host.Exports;
 using Coordination.Workers;
 
 namespace Coordination.Host.Agents;
@@ -60,6 +61,8 @@ internal sealed class ContractAssembly : AssemblyLoadContext
     private static ExportedContract Describe(AgentContract contract) =>
         new(contract.Name, AnnouncedSchema.Of(contract.InputType, isInput: true), AnnouncedSchema.Of(contract.OutputType, isInput: false))
         {
+            AgentType = contract.AgentType,
+            Declaration = contract,
             TitledInput = AnnouncedSchema.Of(contract.InputType, isInput: true, hasTitles: true),
             TitledOutput = AnnouncedSchema.Of(contract.OutputType, isInput: false, hasTitles: true),
         };

@@ -1,35 +1,25 @@
 using System.CommandLine;
-using System.Text.Json;
-using System.Text.Json.Nodes;
+using System.CommandLine.Parsing;
+using System.Text.RegularExpressions;
 using Coordination.Host.CommandLine;
+using Coordination.Host.Exports;
 using Coordination.Host.Serving;
 
 namespace Coordination.Host.Agents;
 
-/// <summary>A contract's schemas as a worker announces them, and the same with the names of their types where those are known.</summary>
-internal sealed record ExportedContract(string Name, JsonElement? Input, JsonElement? Output)
+/// <summary><c>contracts export</c>: writes contracts for programs in other languages, as schemas or as a typed module.</summary>
+internal static partial class ContractExportCommand
 {
-    public JsonElement? TitledInput { get; init; } = Input;
-
-    public JsonElement? TitledOutput { get; init; } = Output;
-}
-
-/// <summary><c>contracts export</c>: writes the schemas of contracts for programs in other languages.</summary>
-internal static class ContractExportCommand
-{
-    private static readonly JsonSerializerOptions Files = new(JsonSerializerOptions.Web)
-    {
-        WriteIndented = true,
-        NewLine = "\n",
-        Encoder = AgentJson.Options.Encoder,
-    };
-
     public static Command Build(Terminal terminal)
     {
-        var names = new Argument<string[]>("CONTRACT") { Description = "The contracts to export. Default: all." };
+        var names = new Argument<string[]>("CONTRACT")
+        {
+            Description = "The contracts to export. Default: all. After --, a program to start and read instead of the registry.",
+        };
         var folder = new Option<string>("--to")
         {
-            Description = "The folder for CONTRACT.json, which an SDK reads, and CONTRACT.schema.json, for code generators.",
+            Description =
+                "The folder for the module, or for CONTRACT.json, which an SDK reads, and CONTRACT.schema.json, for code generators.",
             HelpName = "FOLDER",
             Required = true,
         };
@@ -39,23 +29,77 @@ internal static class ContractExportCommand
             HelpName = "FILE",
         };
         var agent = new Option<string?>("--agent") { Description = "Only the contracts of this agent type.", HelpName = "TYPE" };
+        var language = new Option<string?>("--language") { Description = "Write one module of types and contracts instead of schemas." };
+        language.AcceptOnlyFromAmong([.. ModuleLanguage.All.Select(one => one.Name)]);
+        var lossy = new Option<bool>("--lossy") { Description = "Write the module even if its language cannot hold a member exactly." };
         return Refusals.Attach(
-            new Command("export", "Write the JSON Schemas of contracts to files.") { names, folder, assembly, agent }.WithExamples(
+            new Command("export", "Write contracts to files, as JSON Schemas or as a typed module.")
+            {
+                names,
+                folder,
+                assembly,
+                agent,
+                language,
+                lossy,
+            }.WithExamples(
                 "coordination contracts export --assembly Claims.Contracts.dll --to contracts",
-                "coordination contracts export refund.v1 --to contracts"
+                "coordination contracts export refund.v1 --to contracts",
+                "coordination contracts export --assembly Claims.Contracts.dll --language python --to claims_contracts",
+                "coordination contracts export --language typescript --to src -- python agent.py"
             ),
             terminal,
             async (invocation, cancellationToken) =>
             {
                 var arguments = invocation.Arguments;
-                var wanted = arguments.GetValue(names) ?? [];
-                var found = arguments.GetValue(assembly) is { } file
-                    ? ContractAssembly.Read(file, arguments.GetValue(agent))
-                    : await RegisteredAsync(invocation, arguments.GetValue(agent), wanted, cancellationToken);
-                var written = await WriteAsync(Choose(found, wanted), arguments.GetValue(folder)!, cancellationToken);
+                var program = ProgramOf(arguments);
+                var wanted = (arguments.GetValue(names) ?? [])[..^program.Length];
+                var target = ModuleLanguage.All.FirstOrDefault(one => one.Name == arguments.GetValue(language));
+                if (target is null && arguments.GetValue(lossy))
+                    throw new CommandFailure(ExitCode.Usage, "--lossy needs --language.");
+                var agentType = arguments.GetValue(agent);
+                var found = (arguments.GetValue(assembly), program) switch
+                {
+                    (null, []) => await RegisteredAsync(invocation, agentType, wanted, cancellationToken),
+                    (null, _) => await ContractProgram.ReadAsync(invocation, program, agentType, cancellationToken),
+                    (var file, []) => ContractAssembly.Read(file, agentType),
+                    _ => throw new CommandFailure(ExitCode.Usage, "Give either --assembly or a program, not both."),
+                };
+
+                var (chosen, to) = (Choose(found, wanted), arguments.GetValue(folder)!);
+                var files = target is null
+                    ? chosen.SelectMany(ContractFiles.Schemas)
+                    : ContractFiles.Module(ModuleOf(chosen, target, arguments.GetValue(lossy), invocation.Output), target, to);
+                var written = await ContractFiles.WriteAsync(files, to, cancellationToken);
                 invocation.Output.Show(new { Files = written }, _ => written.ForEach(path => invocation.Output.Line(path)));
             }
         );
+    }
+
+    /// <summary>Returns the words after <c>--</c>, unless all of them are the names of contracts.</summary>
+    private static string[] ProgramOf(ParseResult arguments)
+    {
+        string[] words = [.. arguments.Tokens.SkipWhile(token => token.Type != TokenType.DoubleDash).Skip(1).Select(token => token.Value)];
+        return words.All(ContractName().IsMatch) ? [] : words;
+    }
+
+    private static ContractModule ModuleOf(List<ExportedContract> contracts, ModuleLanguage language, bool isLossy, Output output)
+    {
+        try
+        {
+            var module = new ContractModule(contracts);
+            var losses = language.LossesOf(module);
+            if (losses.Count > 0 && !isLossy)
+            {
+                var message = $"A {language.Name} module cannot hold these members exactly. Change their types, or add --lossy.";
+                throw new CommandFailure(ExitCode.Usage, string.Join("\n  ", losses.Prepend(message)), [.. losses]);
+            }
+            losses.ForEach(loss => output.Note($"Not exact: {loss}."));
+            return module;
+        }
+        catch (InvalidDataException invalid)
+        {
+            throw new CommandFailure(ExitCode.Usage, invalid.Message, inner: invalid);
+        }
     }
 
     private static async Task<List<ExportedContract>> RegisteredAsync(
@@ -72,7 +116,7 @@ internal static class ContractExportCommand
         foreach (var one in registered.Where(one => Path.GetFileName(one.Contract) == one.Contract && IsWanted(one.Contract, wanted)))
         {
             var texts = await admin.Contracts.SchemasAsync(one.Key, cancellationToken);
-            found.Add(new(one.Contract, SchemaPair.Read(texts?.Input), SchemaPair.Read(texts?.Output)));
+            found.Add(new(one.Contract, SchemaPair.Read(texts?.Input), SchemaPair.Read(texts?.Output)) { AgentType = one.AgentType });
         }
         return found;
     }
@@ -91,36 +135,6 @@ internal static class ContractExportCommand
         return chosen;
     }
 
-    private static async Task<List<string>> WriteAsync(List<ExportedContract> contracts, string folder, CancellationToken cancellationToken)
-    {
-        var written = new List<string>();
-        try
-        {
-            Directory.CreateDirectory(folder);
-            foreach (var contract in contracts)
-            {
-                await WriteFileAsync($"{contract.Name}.json", AnnouncedForm(contract));
-                await WriteFileAsync($"{contract.Name}.schema.json", GeneratorSchema.Of(contract));
-            }
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            throw new CommandFailure(ExitCode.Usage, $"The folder '{folder}' cannot be written: {error.Message}", inner: error);
-        }
-        return written;
-
-        Task WriteFileAsync(string name, JsonNode content)
-        {
-            written.Add(Path.Combine(folder, name));
-            return File.WriteAllTextAsync(written[^1], content.ToJsonString(Files) + "\n", cancellationToken);
-        }
-    }
-
-    private static JsonObject AnnouncedForm(ExportedContract contract) =>
-        new()
-        {
-            ["name"] = contract.Name,
-            ["input"] = JsonSerializer.SerializeToNode(contract.Input),
-            ["output"] = JsonSerializer.SerializeToNode(contract.Output),
-        };
+    [GeneratedRegex(@"^[a-z0-9.-]+\.v[0-9]+$", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex ContractName();
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Coordination.Host.Exports;
 
 namespace Coordination.Host.Agents;
 
