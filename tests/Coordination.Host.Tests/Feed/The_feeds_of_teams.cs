@@ -43,7 +43,8 @@ public sealed class The_feeds_of_teams(Intruders intruders)
     public async Task Only_the_submitter_reads_the_values_that_other_teams_show_in_steps_and_compensations()
     {
         var plan = Plan.Named("shows")
-            .Step("paid", "red-work", new Street.Parcel(1, "show"), compensate: true)
+            .Step("paid", "red-work", new Street.Parcel(1, "show"))
+            .Compensate()
             .Step("slow", "blue-work", new Street.Parcel(2), after: ["paid"]);
         var run = await Street.Shop.SubmitAsync(plan, null, Cancel);
         await intruders.UntilAsync($"SELECT '' FROM coordination.step_claim WHERE run_id = '{run}' AND step_id = 'slow'");
