@@ -201,7 +201,7 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
         $"Run {run.RunId} ended as {run.Status}"
         + (run.Reason is null ? "" : $" ({run.Reason})")
         + (run.FailedStep is null ? "" : $" in step '{run.FailedStep}'")
-        + (run.Detail is null ? "." : $": {run.Detail}")
+        + (run.Detail is null ? "." : $": {run.Detail.TrimEnd('.')}.")
         + (run.NotCompensated.Count == 0 ? "" : $" Not compensated: {string.Join(", ", run.NotCompensated)}.")
         + (run.StandingActs.Count == 0 ? "" : $" These acts stand: {string.Join("; ", run.StandingActs)}.");
 }

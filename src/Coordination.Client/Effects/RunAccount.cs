@@ -8,6 +8,9 @@ namespace Coordination.Client;
 /// <param name="Tool">Null for a detached run.</param>
 internal sealed record RunAct(Guid RunId, string? StepId, string? Tool)
 {
+    /// <summary>Precedes the name of an effect in the name of its declared undo.</summary>
+    public const string UndoPrefix = "undo-";
+
     /// <summary>Null for a team, which learns only the steps and tools of other teams' effects.</summary>
     public string? Key { get; init; }
 
@@ -30,6 +33,14 @@ internal sealed record RunAct(Guid RunId, string? StepId, string? Tool)
 
     public bool IsReversal => Reverses is not null;
 
+    /// <summary>The key of the effect that this call of a declared undo has reversed; null for any other act.</summary>
+    public string? UndoneKey =>
+        this is { IsReversal: true, IsInDoubt: false }
+        && Tool?.StartsWith(UndoPrefix, StringComparison.Ordinal) is true
+        && Scope?.Split('"') is ["key=", var key, ""]
+            ? key
+            : null;
+
     /// <summary>Words the act as the account of a run lists it.</summary>
     public string Describe(Guid accountOf)
     {
@@ -48,7 +59,7 @@ internal sealed record RunAct(Guid RunId, string? StepId, string? Tool)
 /// <summary>
 /// What a run and its descendants have left in the outside world. Every report of a run's acts reads this account:
 /// <list type="number">
-/// <item>An effect stands unless the compensation of its own step has completed, or an operator has recorded its reversal.</item>
+/// <item>An effect stands unless the compensation of its own step has completed, its declared undo has succeeded, or an operator has recorded its reversal.</item>
 /// <item>A clean-up, an unfinished compensation or the compensation of a calling step may have reversed an effect too, but only its agent knows which.
 /// Their calls are therefore listed beside the effects that they may have reversed.</item>
 /// </list>
@@ -64,7 +75,11 @@ internal sealed class RunAccount
     {
         (this.runId, IsCutOff) = (runId, rows.Count >= MaxRows);
         // The query returns the latest acts first, so that a limit drops the oldest.
-        var acts = rows.Reverse().ToLookup(act => act.IsReversal);
+        var undone = rows.Where(act => act is { IsInDoubt: false, Key: not null })
+            .Select(act => (act.RunId, act.Key))
+            .Intersect(rows.Select(act => (act.RunId, Key: act.UndoneKey)))
+            .ToHashSet();
+        var acts = rows.Reverse().Where(act => !undone.Contains((act.RunId, act.UndoneKey ?? act.Key))).ToLookup(act => act.IsReversal);
         Standing = [.. acts[false].Where(act => act.Tool is not null)];
         var paths = Standing.SelectMany(act => PathsAbove(act.Path)).ToHashSet(StringComparer.Ordinal);
         Reversals = [.. acts[true].Where(act => paths.Contains(act.Reverses!))];

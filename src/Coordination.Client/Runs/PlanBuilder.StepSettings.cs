@@ -6,6 +6,8 @@ namespace Coordination.Workers;
 // Settings of the last added step, for a call or a submission by contract, which has no PlanStepOptions.
 public sealed partial class PlanBuilder
 {
+    private bool keepsCompleted;
+
     /// <summary>Whether the caller has said what happens to the last step if later work fails.</summary>
     internal bool HasChosenCompensation { get; private set; }
 
@@ -13,7 +15,7 @@ public sealed partial class PlanBuilder
     /// <exception cref="InvalidOperationException">The plan has no step yet.</exception>
     public PlanBuilder Compensate(bool compensates = true)
     {
-        HasChosenCompensation = true;
+        (HasChosenCompensation, keepsCompleted) = (true, !compensates);
         return ChangeLast(
             nameof(Compensate),
             step => step with { Compensation = compensates ? new CompensationPlan { AgentType = step.AgentType } : null }

@@ -211,6 +211,7 @@ public sealed partial class PlanBuilder
             Name = name,
             Steps = [.. WithOmittedInputs([.. steps.Select(WithNeededDefaults)]).Select(WithLosses)],
             DeadlineMs = Milliseconds(deadline),
+            KeepCompleted = keepsCompleted && steps is [_] ? true : null,
             InheritDeadline = wholeInputs.Count > 0 && deadline is null ? true : null,
             Calls = calls,
             Budget = budget,

@@ -22,6 +22,9 @@ public sealed record RunPlan
     /// </summary>
     public bool? InheritDeadline { get; init; }
 
+    /// <summary>Whether a child run that has completed is exempt from its parent's compensation, together with its own child runs. Since 1.8.</summary>
+    public bool? KeepCompleted { get; init; }
+
     /// <summary>
     /// The limits on child runs and their descendants, beyond which a person must approve. They raise the host's lower limits, up to its
     /// ceiling, and apply only in the plan of a root run that no step has submitted. Since 1.3.

@@ -11,6 +11,14 @@ internal static class RunSettings
         plan =>
         {
             var settings = request.Value("settings");
+            if (settings.Flag("compensate") && settings.Flag("pivot"))
+            {
+                throw new ArgumentException(
+                    "A child run takes compensate or pivot, but not both: a pivot is never undone.",
+                    nameof(request)
+                );
+            }
+
             foreach (var setting in settings.AsMembers().Where(member => member.Value.ValueKind != JsonValueKind.Null))
             {
                 Apply(plan, settings, setting.Name);

@@ -1,5 +1,6 @@
 using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
+using Coordination.Persistence;
 using Coordination.Workers;
 
 namespace Coordination.Host.Runs;
@@ -19,6 +20,11 @@ internal static class RemainingEffects
         var account = await RunAccount.ReadAsync(admin.Units, runId, cancellationToken);
         return details with
         {
+            UndoingSteps = await admin.Units.QueryAsync(
+                $"SELECT DISTINCT step_id FROM coordination.coord_v1_journal WHERE run_id = {runId} AND tool = {JournalKind.UndoesTool}",
+                row => row.Text("step_id"),
+                cancellationToken
+            ),
             UncompensatedEffects = await EffectsAsync(account.Standing, admin, cancellationToken),
             ReversalEffects = account.Reversals.Count == 0 ? null : await EffectsAsync(account.Reversals, admin, cancellationToken),
         };
@@ -36,9 +42,11 @@ internal static class RemainingEffects
         PrintAll(details.UncompensatedEffects, FateOf, "were not compensated");
         PrintAll(details.ReversalEffects, _ => "was made as a reversal", "were made as reversals");
 
-        // Only the agent knows which effects its clean-up has reversed.
+        // Only the agent knows which effects its clean-up has reversed, unless it declares undos.
         string FateOf(EffectInfo effect) =>
-            effect.RunId == runId && details.CleanUps?.Contains(new(effect.StepId, "completed")) is true
+            effect.RunId == runId
+            && !details.UndoingSteps.Contains(effect.StepId)
+            && details.CleanUps?.Contains(new(effect.StepId, "completed")) is true
                 ? "was passed to its clean-up"
                 : "was not compensated";
 

@@ -129,6 +129,10 @@ internal sealed record RunDetails(RunRow Run, IReadOnlyList<StepRow> Steps, IRea
     /// <summary>The clean-ups of its steps; null if there are none.</summary>
     public IReadOnlyList<CleanUpRow>? CleanUps { get; init; }
 
+    /// <summary>The steps whose agents declare undos, so that each of their undone effects is known.</summary>
+    [System.Text.Json.Serialization.JsonIgnore]
+    public IReadOnlyList<string> UndoingSteps { get; init; } = [];
+
     /// <summary>The effects that may still apply although the run has failed, expired or was cancelled; null for other runs.</summary>
     public IReadOnlyList<EffectInfo>? UncompensatedEffects { get; init; }
 

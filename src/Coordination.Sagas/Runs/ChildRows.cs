@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Coordination.Contracts.V1;
 
 namespace Coordination.Sagas.Runs;
 
@@ -10,7 +11,7 @@ internal static class ChildRows
     /// <param name="endedAt">When it ended.</param>
     /// <param name="ending">Its <see cref="RunEnding"/>.</param>
     /// <param name="historyCount">The number of entries in its history.</param>
-    /// <param name="written">The JSON of its plan and steps, if the plan may have a pivot.</param>
+    /// <param name="written">The JSON of its plan and steps, if the plan may have a pivot or keep its completed work.</param>
     public static ChildRun Of(
         Guid runId,
         string stepId,
@@ -21,12 +22,14 @@ internal static class ChildRows
     )
     {
         var early = Ending(ending);
-        var own = written is { } texts ? PivotOf(texts.Plan, texts.Steps) : PivotState.Ahead;
+        var plan = written is { } texts ? JsonSerializer.Deserialize(texts.Plan, RunJson.Default.RunPlan) : null;
+        var own = plan is null ? PivotState.Ahead : PivotOf(plan, written!.Value.Steps);
         return new ChildRun(
             runId,
             stepId,
             endedAt,
             endedAt is null ? CompensationState.Unfinished
+                : early is null && plan?.KeepCompleted is true ? CompensationState.Undone
                 : early is null ? CompensationState.Done
                 // An earlier release ended this run. Its terminal event has already listed the uncompensated steps.
                 : early.Standing ?? CompensationState.Undone,
@@ -41,9 +44,9 @@ internal static class ChildRows
             one.RunId == runId && one.Standing is CompensationState.Undoing or CompensationState.TriedOn or CompensationState.Left
         );
 
-    private static PivotState PivotOf(string plan, string steps)
+    private static PivotState PivotOf(RunPlan plan, string steps)
     {
-        var pivot = JsonSerializer.Deserialize(plan, RunJson.Default.RunPlan)!.Steps.FirstOrDefault(step => step.Pivot is true)?.Id;
+        var pivot = plan.Steps.FirstOrDefault(step => step.Pivot is true)?.Id;
         return JsonSerializer.Deserialize(steps, RunJson.Default.ImmutableArrayStepState).FirstOrDefault(step => step.Id == pivot) switch
         {
             { Status: StepStatus.Done } => PivotState.Passed,

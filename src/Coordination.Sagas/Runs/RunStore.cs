@@ -40,7 +40,8 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
         + $"VALUES (@message, @run, @tenant, {sql.Now}, @reason, @problems, @watched_by)";
 
     // Only a prefilter: an input may contain the same text, so the plan is parsed after a match.
-    private readonly string hasPivot = sql.Contains("r.plan", "'\"pivot\":true'");
+    private readonly string needsPlan =
+        $"({sql.Contains("r.plan", "'\"pivot\":true'")} OR {sql.Contains("r.plan", "'\"keepCompleted\":true'")})";
     private readonly string append =
         $"INSERT INTO {sql.Table("run_history")} (run_id, seq, at, type, step_id, attempt, message_id, causation_id, data) "
         + $"VALUES (@run, @seq, {sql.Now}, @type, @step, @attempt, @message, @causation, @data)";
@@ -261,7 +262,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
                   SELECT r.run_id, b.called_run_id FROM below b JOIN {run} p ON p.run_id = b.run_id JOIN {child} c ON c.parent_run_id = b.run_id
                     JOIN {run} r ON r.run_id = c.run_id WHERE r.parent_call IS NOT NULL AND p.ending IS NULL)
                 SELECT b.called_run_id, r.run_id, r.parent_step_id, r.ended_at, r.ending, r.history_count,
-                  CASE WHEN {hasPivot} THEN r.plan END, CASE WHEN {hasPivot} THEN r.steps END, r.compensated
+                  CASE WHEN {needsPlan} THEN r.plan END, CASE WHEN {needsPlan} THEN r.steps END, r.compensated
                 FROM below b JOIN {sql.Table("whole_run")} r ON r.run_id = b.run_id
                 """,
                 id

@@ -176,6 +176,13 @@ public abstract partial class AgentContext
         }
         catch (RunFailure failure)
         {
+            if (failure.Run.NotCompensated.Count > 0)
+            {
+                Session.Warn(
+                    $"The child run '{name}' has not undone all of its work. Repair the cause, and run `coordination runs undo {failure.Run.RunId}`."
+                );
+            }
+
             call.At = failure.Run.EndedAt;
             Session.NoteTurnChildRun(name, plan, failure.Run);
             throw;

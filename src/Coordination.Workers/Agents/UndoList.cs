@@ -6,14 +6,13 @@ namespace Coordination.Workers;
 /// <summary>An agent that declares how to undo its effects. That is both its clean-up and its compensation.</summary>
 public interface IUndoingAgent
 {
-    /// <summary>Lists how to undo each kind of effect. The worker calls it only when it has a step to undo.</summary>
+    /// <summary>Lists how to undo each kind of effect. The worker calls it before each execution, and before it undoes a step.</summary>
     void Undo(UndoList undo);
 }
 
 /// <summary>The functions that undo an agent's effects, by the effects' names.</summary>
 public sealed class UndoList
 {
-    private const string Prefix = "undo-";
     private const int MaxName = 95;
 
     private readonly Dictionary<string, (EffectClass Class, Func<PerformedEffect, string, CancellationToken, Task> Undo)> entries = new(
@@ -43,10 +42,26 @@ public sealed class UndoList
             : throw new ArgumentException($"The undo of '{Text.Bounded(tool ?? "", 100)}' {problem}.", nameof(tool));
     }
 
+    internal static UndoList Of(IUndoingAgent agent)
+    {
+        var undo = new UndoList();
+        agent.Undo(undo);
+        return undo;
+    }
+
+    /// <summary>Records the declarations in the journal of the step that is about to execute.</summary>
+    internal void NoteIn(AgentContext context) =>
+        context.SessionIfAny?.NoteUndos(entries.Select(entry => KeyValuePair.Create(entry.Key, entry.Value.Class)));
+
     /// <summary>Undoes the effects, the last one first. A failure does not keep the others from being undone, and is thrown afterwards.</summary>
     internal async Task RunAsync(PerformedEffects effects, AgentContext context)
     {
         WarnOfMisspelling(effects, context);
+        foreach (var (tool, effectClass) in await context.Session.UndosOfStepAsync())
+        {
+            entries.TryAdd(tool, (effectClass, FailForRemovedUndo));
+        }
+
         var owed = effects.All.Where(effect => entries.ContainsKey(effect.Tool)).Reverse().ToLookup(MustWait);
         List<EffectFailure> failures = [];
         foreach (var effect in owed[false])
@@ -79,6 +94,11 @@ public sealed class UndoList
         }
     }
 
+    private static Task FailForRemovedUndo(PerformedEffect effect, string key, CancellationToken cancellationToken) =>
+        throw new PermanentFailure(
+            $"The agent declared an undo of '{effect.Tool}' when it executed the step, but this build has none. Restore it, and run `coordination runs undo`."
+        );
+
     /// <summary>A call that is not idempotent, such as a refund, would be wrong if the effect has not happened.</summary>
     private bool MustWait(PerformedEffect effect) => effect.IsInDoubt && entries[effect.Tool].Class != EffectClass.Idempotent;
 
@@ -88,7 +108,7 @@ public sealed class UndoList
         try
         {
             await context.Effect(
-                new EffectTool(Prefix + effect.Tool, effectClass) { Scope = ["key"] },
+                new EffectTool(RunAct.UndoPrefix + effect.Tool, effectClass) { Scope = ["key"] },
                 new { effect.Key },
                 (key, token) => undo(effect, key, token)
             );
@@ -104,9 +124,12 @@ public sealed class UndoList
         var made = effects.All.Select(effect => effect.Tool).ToList();
         foreach (var name in entries.Keys.Except(made))
         {
-            if (Nearest.Hint(name, made.Except(entries.Keys)) is [_, ..] hint)
+            // Two swapped letters are two edits.
+            if (made.Except(entries.Keys).FirstOrDefault(tool => Nearest.Distance(name, tool) <= Math.Max(2, name.Length / 3)) is { } near)
             {
-                context.Session.Warn($"The agent declares an undo of '{name}', but the step has no such effect{hint}.");
+                context.Session.Warn(
+                    $"The effect '{near}' has no undo, so it stands. The agent declares an undo of '{name}'; is that misspelt?"
+                );
             }
         }
     }

@@ -8,13 +8,34 @@ internal sealed partial class EffectSession
     /// <inheritdoc cref="EffectLedger.NoteCleanUp"/>
     public void NoteCleanUp() => ledger.NoteCleanUp();
 
-    /// <summary>Notes that the agent undoes its effects. The step then has a journal even without an effect, so its compensation can tell that from a lost one.</summary>
-    public void NoteUndoing()
+    /// <summary>
+    /// Records the undos that the agent declares, so that a later build cannot drop one unnoticed. The step then has a journal even without
+    /// an effect, so its compensation can tell that from a lost one.
+    /// </summary>
+    public void NoteUndos(IEnumerable<KeyValuePair<string, EffectClass>> declared)
     {
-        if (!Resumed.Any(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.UndoesTool }))
+        var known = UndosIn(Resumed);
+        foreach (var (tool, effectClass) in declared.Where(undo => !known.ContainsKey(undo.Key)))
         {
-            journal.AddLater(journal.Decision(JournalKind.UndoesTool, ""));
+            journal.AddLater(journal.Decision(JournalKind.UndoesTool, $"{effectClass} {tool}"));
         }
+    }
+
+    /// <summary>Returns the class of each undo that the agent declared while it executed this session's step.</summary>
+    public async Task<Dictionary<string, EffectClass>> UndosOfStepAsync() => UndosIn(await settings.LoadStepJournal!(settings.Stop));
+
+    private static Dictionary<string, EffectClass> UndosIn(IEnumerable<JournalRecord> records)
+    {
+        Dictionary<string, EffectClass> undos = new(StringComparer.Ordinal);
+        foreach (var record in records.Where(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.UndoesTool }))
+        {
+            if (record.Detail?.Split(' ', 2) is [var name, var tool] && Enum.TryParse<EffectClass>(name, out var effectClass))
+            {
+                undos[tool] = effectClass;
+            }
+        }
+
+        return undos;
     }
 
     /// <summary>Reads the effects of this session's step as they are now, with what operators have resolved.</summary>

@@ -88,11 +88,6 @@ internal static class AgentInvocation
     )
     {
         var input = agent.Adapter.InputOf(command.Input, command.OmittedInput, context);
-        if (agent.Adapter.Undoes)
-        {
-            effects?.NoteUndoing();
-        }
-
         JsonElement output;
         try
         {

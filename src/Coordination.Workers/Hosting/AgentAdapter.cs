@@ -170,6 +170,11 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
     {
         var typed = ReadInput(input, context.ValidatesNestedInput ? ReadRules.WholeGraph : ReadRules.Strict);
         var agent = Resolve(services);
+        if (agent is IUndoingAgent undoing)
+        {
+            UndoList.Of(undoing).NoteIn(context);
+        }
+
         var output = await agent.ExecuteAsync(typed, context, cancellationToken);
         var json = AgentValue.Write(output);
         ReportLosses(ValueLoss.Of(output, typeof(TOutput), json), context);
@@ -237,12 +242,8 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
     protected override IReadOnlyList<CallerValue> CallerValuesOf(JsonElement input, JsonElement? omitted) =>
         CallerValues.Of(input, omitted, typeof(TInput));
 
-    private static Task UndoAsync(IServiceProvider services, PerformedEffects effects, AgentContext context)
-    {
-        var undo = new UndoList();
-        ((IUndoingAgent)Resolve(services)).Undo(undo);
-        return undo.RunAsync(effects, context);
-    }
+    private static Task UndoAsync(IServiceProvider services, PerformedEffects effects, AgentContext context) =>
+        UndoList.Of((IUndoingAgent)Resolve(services)).RunAsync(effects, context);
 
     /// <summary>The caller may not need the member, so only strict checks refuse the output. Strict replay does too if the JSON lacks the member.</summary>
     private static void ReportLosses(IReadOnlyList<ValueLoss> losses, AgentContext context)

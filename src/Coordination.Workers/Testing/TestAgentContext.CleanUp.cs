@@ -29,9 +29,7 @@ public sealed partial class TestAgentContext
     public async Task<TestAgentContext?> UndoAsync(IUndoingAgent agent)
     {
         ArgumentNullException.ThrowIfNull(agent);
-        var undo = new UndoList();
-        agent.Undo(undo);
-        return await ReverseAsync(undo.RunAsync);
+        return await ReverseAsync(UndoList.Of(agent).RunAsync);
     }
 
     private async Task<TestAgentContext?> ReverseAsync(Func<PerformedEffects, TestAgentContext, Task> reverse)

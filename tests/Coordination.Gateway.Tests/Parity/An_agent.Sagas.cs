@@ -20,7 +20,7 @@ public abstract partial class An_agent
     {
         var run = await EndAsync([.. Saga, new("charge", "f"), Fail]);
 
-        (run.Status, run.NotCompensated.Count).ShouldBe((RunInfo.Failed, 0));
+        (run.Status, run.NotCompensated.Count, run.StandingActs.Count).ShouldBe((RunInfo.Failed, 0, 0));
         target.Acts.ShouldBe([.. Acts("book", "abcde"), "charge f", "refund receipt-f", .. Acts("cancel", "edcba")]);
     }
 
@@ -63,6 +63,7 @@ public abstract partial class An_agent
         target.Faults["cancel b"] = "refused";
         var run = await EndAsync(Book("a"), Book("b"), Book("c"), Fail);
         run.NotCompensated.ShouldHaveSingleItem();
+        run.StandingActs.ShouldBe(["script: book@1 (done)"]);
         target.Faults.Clear();
 
         (await UndoAsync(run)).NotCompensated.ShouldBeEmpty();
@@ -106,6 +107,26 @@ public abstract partial class An_agent
         await Host.AdvanceAsync(TimeSpan.Zero, Token);
 
         target.Acts.Order().ShouldBe(["book a", "book b", "book c", "cancel b"]);
+    }
+
+    [Fact]
+    public async Task Keeps_a_child_with_its_own_children_if_it_declines_their_compensation()
+    {
+        var run = await EndAsync(Child("keep", Book("a"), Child("compensate", Book("b"))), Book("c"), Fail);
+
+        target.Acts.ShouldBe([.. Acts("book", "abc"), "cancel c"]);
+        (run.NotCompensated.Count, run.StandingActs.Count).ShouldBe((0, 2));
+    }
+
+    [Fact]
+    public async Task Is_warned_if_it_goes_on_after_a_child_whose_undo_has_failed()
+    {
+        target.Faults["cancel a"] = "refused";
+        var run = await SubmitAsync(Child("compensate", Book("a"), Fail), Book("b"));
+
+        await Host.RunToEndAsync(run, Token);
+
+        (await WarningsAsync(run)).ShouldHaveSingleItem().ShouldContain("'c-a' has not undone all of its work");
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Coordination.Contracts;
 using Coordination.Persistence;
 using Coordination.Workers;
 using MassTransit;

@@ -26,6 +26,7 @@ internal sealed class HttpApi(WebApplication app) : IAsyncDisposable
             .AddSingleton(host.GetRequiredService<RunClient>())
             .AddSingleton(host.GetRequiredService<BallotClient>())
             .AddSingleton(host.GetRequiredService<PeopleInbox>())
+            .AddSingleton(host.GetRequiredService<Client.ScheduleStore>())
             .AddSingleton(host.GetRequiredService<TimeProvider>());
         builder.AddCoordinationApi(api =>
         {

@@ -239,7 +239,9 @@ internal sealed partial class Oracle
     {
         var text = $"r{request.Number} is {run.Status} with the standing acts [{string.Join(", ", run.StandingActs)}]";
         var listed = run.StandingActs.ToLookup(act => Tools.TargetOf(act.Split(' ')[1]));
-        foreach (var target in ActsOf(request).Where(target => target != Target.Returns))
+        // A declared undo tells which effect it has reversed, and a clean-up does not.
+        var isUndone = request.Channel == Channel.Submission && ActsOf(request).Contains(Target.Returns);
+        foreach (var target in ActsOf(request).Where(target => target != Target.Returns && !(target == Target.Stock && isUndone)))
             Require(listed.Contains(target), Law.NoActIsForgotten, $"{text}, but the {target} has acted.");
         foreach (var acts in listed)
         {

@@ -14,7 +14,7 @@ internal sealed class DecisionGate(StepCommand command, StepJournal journal, Ste
                 ? new GateVerdict.Refuse(
                     await DeniedAsync(
                         call.Intent,
-                        $"An effect of tier {tier} needs a decision: hold a ballot of that tier over its arguments, then pass new DecisionToken(ballotId, option)."
+                        $"An effect of tier {tier} needs a decision: call its agent with a decision of that tier, and present that to the effect. In C#, you can also hold a ballot over its arguments, and pass new DecisionToken(ballotId, option)."
                     )
                 )
                 : GateVerdict.Admitted;

@@ -8,6 +8,7 @@ namespace Coordination.Workers;
 /// because a replay skips that function.
 /// </param>
 /// <param name="Count">How often the name has been shown in this stage.</param>
+[System.Runtime.InteropServices.StructLayout(System.Runtime.InteropServices.LayoutKind.Auto)]
 internal readonly record struct ShownPosition(int Stage, int Count)
 {
     public bool IsBefore(ShownPosition other) => (Stage, Count).CompareTo((other.Stage, other.Count)) < 0;

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Coordination.Persistence;
 
 namespace Coordination.Workers;
 

@@ -1204,6 +1204,8 @@ export interface Payload {
   bytes: number
   at: Time | null
   seq: number | null
+  /** The name of a shown value; null for the other kinds. */
+  name: string | null
 }
 
 /** Bodies of a run. */
