@@ -103,5 +103,5 @@ internal sealed class StepReplays(IServiceProvider services, Reads reads, IReadO
     private static bool IsDue(StepRecording step) =>
         step is { Unavailable: null, IsAgreed: false, Contract: not VotePlan.Contract }
         && Replayed.Contains(step.Status, StringComparer.Ordinal)
-        && (step.Output is not null || step.Journal.Count > 0);
+        && (step.Output is not null || step.Journal.Any(line => line.Tool != JournalKind.UndoesTool));
 }
