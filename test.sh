@@ -16,7 +16,7 @@ on real RabbitMQ and PostgreSQL, a test of each guarantee in the README. The ser
 is available. Otherwise they are private processes, whose packages are installed with apt-get if they are missing (root or sudo).
 
 The following options make a Release build with the analyzers and the monitor's page, and check the formatting. They install
-Node.js, ShellCheck and, except for --check and --unit, Chromium, its fonts, PgBouncer, promtool and Python's pika with apt-get
+Node.js, ShellCheck and, except for --check and --unit, Chromium, its fonts, PgBouncer, nginx, promtool and Python's pika with apt-get
 if these are missing. The tests against a real model server, which --all and the suite "models" include, use the llama-server in
 COORDINATION_LLAMA_SERVER or on the PATH. Without one, micromamba installs it from conda-forge into artifacts/llama (1 GB).
 These options also check and test both SDKs. Unless COORDINATION_PYTHON and COORDINATION_PYTHON_LANGGRAPH name interpreters,
@@ -189,6 +189,10 @@ install_pika() {
 }
 
 # The tests of the command line start a private connection pooler.
+install_nginx() {
+    command -v nginx >/dev/null || [ -x /usr/sbin/nginx ] || install_packages "install nginx" nginx-light
+}
+
 install_pgbouncer() {
     command -v pgbouncer >/dev/null || [ -x /usr/sbin/pgbouncer ] || install_packages "install PgBouncer" pgbouncer
 }
@@ -463,6 +467,7 @@ if [ $all = yes ] || [ -z "$part" ] || [ "$part" = models ]; then install_model_
 install_browser
 install_pika
 install_pgbouncer
+install_nginx
 test_alerts
 build
 if [ ${#unsteady[@]} -gt 0 ]; then exec "$run" unsteady "$first" "${unsteady[@]}"; fi

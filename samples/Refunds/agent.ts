@@ -1,10 +1,11 @@
 // The agent: the AI SDK's own tool loop. Its model calls and tools go through `ctx`, which makes them survive a crash.
 import { createOpenAI } from '@ai-sdk/openai'
 import { isStepCount, streamText, tool, type ModelMessage } from 'ai'
-import { agent, serve } from 'coordination-agents'
+import { agent, forwardUIMessageStream, PermanentFailure, serve } from 'coordination-agents'
 import { z } from 'zod'
 
-const Message = z.object({ text: z.string() })
+const Reply = z.object({ text: z.string() })
+const Message = Reply.extend({ photos: z.array(z.object({ mediaType: z.string(), url: z.string() })).default([]) })
 const Order = z.object({ order: z.int() })
 const Refund = Order.extend({ cents: z.int().positive() })
 
@@ -14,39 +15,39 @@ async function shop(path: string, request: RequestInit) {
   return response.json()
 }
 
-const refunds = agent('refunds.v1', { input: Message, output: Message, keepPrompts: true }, async (message, ctx) => {
+const refunds = agent('refunds.v1', { input: Message, output: Reply, keepPrompts: true }, async (message, ctx) => {
+  // The host has authenticated the customer. Neither the page nor the model can name another one.
+  const customer = ctx.caller?.subject
+  if (!customer) throw new PermanentFailure('Only a customer who has signed in can ask for a refund.')
   const findOrder = ctx.tool('findOrder', 'pure', ({ order }: z.infer<typeof Order>, { signal }) =>
-    shop(`orders?order=${order}`, { signal }),
+    shop(`orders?${new URLSearchParams({ order: `${order}`, customer })}`, { signal }),
   )
   const refund = ctx.tool(
     'refund',
     'keyed',
-    (args: z.infer<typeof Refund>, { key, signal }) => shop('refunds', { method: 'POST', body: JSON.stringify({ key, ...args }), signal }),
+    (args: z.infer<typeof Refund>, { key, signal }) =>
+      shop('refunds', { method: 'POST', body: JSON.stringify({ key, ...args, customer }), signal }),
     { scope: ['order'], approval: true },
   )
 
-  ctx.conversation.append({ role: 'user', content: message.text })
+  const photos = message.photos.map(({ mediaType, url }) => ({ type: 'file', mediaType, data: url }))
+  ctx.conversation.includeInterrupted<z.infer<typeof Reply>>(({ text }) => text)
+  ctx.conversation.append({ role: 'user', content: [{ type: 'text', text: message.text }, ...photos] })
   const result = streamText({
     model: createOpenAI(ctx.model('chat')).chat(process.env.MODEL!),
     instructions:
-      "You help a shop's staff with refunds. Look the order up first, and never refund it twice. Be brief, and use no Markdown.",
+      "You help a shop's customers with refunds. Look the order up first, and never refund it twice. Be brief, and use no Markdown.",
     messages: ctx.conversation.history<ModelMessage>(),
     tools: {
       findOrder: tool({ description: 'Looks up an order.', inputSchema: Order, execute: findOrder }),
-      refund: tool({ description: 'Refunds an order, after a person has approved it.', inputSchema: Refund, execute: refund }),
+      refund: tool({ description: 'Refunds an order, after the customer has confirmed it.', inputSchema: Refund, execute: refund }),
     },
     stopWhen: isStepCount(6),
     maxOutputTokens: 1000,
-    onError() {}, // The loop below throws it.
+    onError() {}, // The stream has it too.
   })
 
-  let text = ''
-  for await (const part of result.stream) {
-    if (part.type === 'error') throw part.error
-    const added = part.type === 'text-delta' ? part.text : part.type === 'text-start' && text ? '\n\n' : ''
-    if (added) ctx.publish(added)
-    text += added
-  }
+  const text = await forwardUIMessageStream(ctx, result.toUIMessageStream())
   ctx.conversation.append(...(await result.responseMessages))
   return { text }
 })

@@ -118,15 +118,14 @@ public sealed class A_chat_page(A_chat_page.Stage stage, ChatPage page) : IClass
     }
 
     [Fact]
-    public async Task Shows_a_failure_as_an_error_and_can_neither_regenerate_nor_edit()
+    public async Task Shows_a_failure_as_an_error_and_can_edit_its_message()
     {
         await LoadAsync();
         var failure = (await page.DoAsync("send", new { text = "fail" })).Error.ShouldNotBeNull();
         failure.ShouldContain("ended as failed");
         failure.ShouldNotContain("ledger");
 
-        (await page.DoAsync("regenerate")).Error.ShouldNotBeNull().ShouldContain("cannot be regenerated");
-        (await page.DoAsync("edit", new { text = "succeed" })).Error.ShouldNotBeNull().ShouldContain("KEY_CONFLICT");
+        (await page.DoAsync("edit", new { text = "succeed" })).ShouldBeReadyWith("user: succeed", "assistant: succeed");
     }
 
     [Fact]

@@ -33,6 +33,8 @@ public abstract class ApiApplication : IAsyncLifetime
 
     protected virtual string Environment => Environments.Production;
 
+    protected virtual string? Defaults => null;
+
     /// <summary>Returns a token that <see cref="AddTokens"/> accepts. Roles and tenants are separated by commas.</summary>
     internal static string Token(string subject, string roles = "", string tenants = "acme") => $"{subject}~{roles}~{tenants}";
 
@@ -43,6 +45,7 @@ public abstract class ApiApplication : IAsyncLifetime
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = Environment });
         builder.Logging.SetMinimumLevel(LogLevel.Error);
         builder.WebHost.UseUrls(Origin);
+        builder.Configuration["Coordination:Defaults"] = Defaults;
         builder.AddCoordination(ChooseStore);
         Configure(builder);
         App = builder.Build();

@@ -7,7 +7,7 @@ namespace Coordination.Api.Tests;
 public sealed class ChatPage : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private static readonly string Clients = Path.Combine(ManualBlock.Root, "tests", "Coordination.Api.Tests", "clients");
+    internal static readonly string Clients = Path.Combine(ManualBlock.Root, "tests", "Coordination.Api.Tests", "clients");
 
     private readonly Process node;
 
@@ -43,6 +43,12 @@ public sealed class ChatPage : IDisposable
     /// <summary>What the page shows, and how many requests and <c>reset-step</c> chunks it has had since it was loaded.</summary>
     internal sealed record Shown(string Status, string? Error, string[] Messages, JsonNode[] Questions, int Requests, int Resets)
     {
+        /// <summary>The parts of all messages, each as its type or its tool, and its content.</summary>
+        public string[] Parts { get; init; } = [];
+
+        /// <summary>The status in the metadata of the last message.</summary>
+        public string? Turn { get; init; }
+
         public void ShouldBeReadyWith(params string[] messages)
         {
             Status.ShouldBe("ready", Error);

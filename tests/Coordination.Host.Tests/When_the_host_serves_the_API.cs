@@ -119,6 +119,60 @@ public sealed class When_the_host_serves_the_API : IDisposable
         }
     }
 
+    [Fact]
+    public async Task Parallel_commands_lose_no_token()
+    {
+        var file = Path.Combine(folder, "tokens.json");
+
+        var added = await Task.WhenAll(
+            Enumerable.Range(0, 16).Select(number => Task.Run(() => Typed.RunAsync("tokens", "add", $"shop-{number}", "--file", file)))
+        );
+
+        added.ShouldAllBe(one => one.ExitCode == ExitCode.Ok);
+        JsonElement.Parse(await File.ReadAllTextAsync(file, Cancel)).GetProperty("tokens").GetArrayLength().ShouldBe(16);
+    }
+
+    [Fact, Trait("needs", "servers")]
+    public async Task Stalled_uploads_are_refused_under_a_small_heap_while_another_caller_gets_a_card_with_the_public_address()
+    {
+        var tokens = settings["Coordination__Api__TokensFile"] = Path.Combine(folder, "tokens.json");
+        var slow = (await Typed.RunAsync("tokens", "add", "slow", "--role", "operator", "--file", tokens)).Out.Trim();
+        var other = (await Typed.RunAsync("tokens", "add", "other", "--role", "operator", "--file", tokens)).Out.Trim();
+        (settings["DOTNET_GCHeapHardLimit"], settings["Coordination__Monitor__BehindProxy"]) = ("0x10000000", "true");
+        await UseServersAsync();
+        await StartHostAsync();
+        var head =
+            $"POST /api/v1/agents/pack/runs HTTP/1.1\r\nHost: shop\r\nAuthorization: Bearer {slow}\r\nContent-Type: application/json\r\nContent-Length: 1000000\r\n\r\n";
+        var (upload, statuses) = (System.Text.Encoding.ASCII.GetBytes(head + new string(' ', 990_000)), new ConcurrentQueue<string?>());
+        using var end = new CancellationTokenSource();
+        var uploads = Task.WhenAll(Enumerable.Range(0, 400).Select(_ => StallAsync()));
+
+        // Sixteen of them fit into the caller's 16 MB.
+        await Eventually.Until(() => statuses.Count >= 384, Patience, "the refusals", Cancel);
+        (await SubmitAsync(other, "letter")).Status.ShouldBe("202");
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        http.DefaultRequestHeaders.Add("Authorization", $"Bearer {other}");
+        http.DefaultRequestHeaders.Add("X-Forwarded-Proto", "https");
+        http.DefaultRequestHeaders.Host = "agents.example.org";
+        (await http.GetStringAsync($"{url}/api/v1/agents/pack/a2a/.well-known/agent-card.json", Cancel)).ShouldContain(
+            "https://agents.example.org/api/v1/"
+        );
+        statuses.ShouldAllBe(status => status == "HTTP/1.1 429 Too Many Requests");
+        string.Concat(log).ShouldNotContain(nameof(OutOfMemoryException));
+        await end.CancelAsync();
+        await uploads.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+        async Task StallAsync()
+        {
+            using var client = new System.Net.Sockets.TcpClient();
+            await client.ConnectAsync("127.0.0.1", new Uri(url).Port, end.Token);
+            var sending = client.GetStream().WriteAsync(upload, end.Token).AsTask();
+            using var reader = new StreamReader(client.GetStream());
+            statuses.Enqueue(await reader.ReadLineAsync(end.Token));
+            await sending;
+        }
+    }
+
     [Theory]
     [InlineData(null, "", "Access to the HTTP API is not configured")]
     [InlineData("""{ "tokens": [{ "name": "a", "sha256": "coord_pasted" }] }""", "", "line 1: tokens[0].sha256 must be the token's")]

@@ -2,27 +2,29 @@
 import { setTimeout } from 'node:timers/promises'
 import { dollars, type Order } from './shop.ts'
 
-export type Message = { role: string; content: string }
+export type Message = { role: string; content: string | { type: string; text?: string }[] }
 type Answer = { text: string; tool?: string; input?: object }
 
-function answerTo({ role, content }: Message): Answer {
+function answerTo({ role, content: parts }: Message): Answer {
+  const content = typeof parts === 'string' ? parts : parts.map(part => part.text ?? '').join('')
+  const thanks = typeof parts !== 'string' && parts.some(part => part.type === 'image_url') ? 'Thank you for the photo. ' : ''
   if (role === 'user') {
     const order = /\d{4}/.exec(content)?.[0]
     return order
-      ? { text: `Let me look up order ${order}.`, tool: 'findOrder', input: { order: Number(order) } }
-      : { text: 'I am a scripted model, and only know about refunds. Ask me about order 1042 or 1043.' }
+      ? { text: `${thanks}Let me look up order ${order}.`, tool: 'findOrder', input: { order: Number(order) } }
+      : { text: 'I am a scripted model, and only know about refunds. Ask me about an order by its number.' }
   }
   if (content.includes('"paidCents"')) {
     const paid = dollars(JSON.parse(content).paidCents)
-    return { text: `Done. ${paid} is on its way back to the customer's card, and should arrive within three working days.` }
+    return { text: `Done. ${paid} is on its way back to your card, and should arrive within three working days.` }
   }
-  if (content === 'null') return { text: 'There is no such order. Try 1042 or 1043.' }
+  if (content === 'null') return { text: 'You have no order with that number.' }
   if (!content.includes('"item"')) return { text: 'The refund was not made, so the order stays as it is.' }
   const { order, item, cents, refunded }: Order = JSON.parse(content)
-  if (refunded) return { text: `The customer has already had a refund for the ${item}.` }
+  if (refunded) return { text: `You have already had a refund for the ${item}.` }
   return {
     text:
-      `The customer paid ${dollars(cents)} for the ${item}, and has had no refund so far. Our policy covers both damage and returns ` +
+      `You paid ${dollars(cents)} for the ${item}, and have had no refund so far. Our policy covers both damage and returns ` +
       'within 30 days, so I suggest that we refund the full price to the original card. That needs your approval.',
     tool: 'refund',
     input: { order, cents },

@@ -1,13 +1,16 @@
-// Serves the page, the shop and the scripted model, and keeps `coordination dev` running with the agent.
+// Serves the page, the shop and the scripted model, and keeps `coordination serve` running with the agent.
 import { spawn, type ChildProcess } from 'node:child_process'
+import { createHash, randomUUID } from 'node:crypto'
+import { mkdir, writeFile } from 'node:fs/promises'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { createInterface } from 'node:readline'
+import { dirname } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
+import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { createServer } from 'vite'
 import { complete, type Message } from './model.ts'
-import { bank, findOrder, pay, type Payment } from './shop.ts'
+import { bank, customers, findOrder, pay, type Payment } from './shop.ts'
 
 export type Status = { isUp: boolean; starts: number; monitor: string; bank: typeof bank }
 
@@ -22,15 +25,33 @@ const { values: options } = parseArgs({
 })
 process.chdir(`${import.meta.dirname}/..`)
 const [page, api] = [`http://127.0.0.1:${options.port}`, `http://127.0.0.1:${options['dev-port']}`]
-const status: Status = { isUp: false, starts: 0, monitor: api, bank }
+const status: Status = { isUp: false, starts: 0, monitor: `${api}/coordination`, bank }
 let dev: ChildProcess | undefined
 
+// A real shop has an identity provider. Here each customer gets a token, whose hash the host reads.
+const tokens = new Map(customers.map(name => [name, randomUUID()]))
+const tokensFile = `${dirname(options.database)}/tokens.json`
+const hashes = [...tokens].map(([name, token]) => ({ name, sha256: createHash('sha256').update(token).digest('hex') }))
+await mkdir(dirname(tokensFile), { recursive: true })
+await writeFile(tokensFile, JSON.stringify({ tokens: hashes }))
+
+async function announceWhenReady(child: ChildProcess) {
+  while (!(await fetch(`${api}/health/ready`).catch(() => undefined))?.ok) await setTimeout(200)
+  if (child !== dev) return
+  Object.assign(status, { isUp: true, starts: status.starts + 1 })
+  console.log(`Chat:     ${page}`)
+}
+
 function startAgent() {
-  const settings = ['--port', options['dev-port'], '--database', options.database, '--tools', 'tools.json']
-  const child = spawn(process.env.COORDINATION_BIN ?? 'coordination', ['dev', ...settings, '--', process.execPath, 'agent.ts'], {
-    stdio: ['ignore', 'pipe', 'inherit'],
+  const settings = ['--urls', api, '--monitor', '--database', options.database]
+  const child = spawn(process.env.COORDINATION_BIN ?? 'coordination', ['serve', ...settings, '--', process.execPath, 'agent.ts'], {
+    stdio: ['ignore', 'inherit', 'inherit'],
     env: {
       ...process.env,
+      // This opens the monitor to this machine without a sign-in.
+      DOTNET_ENVIRONMENT: 'Development',
+      Coordination__Api__ToolsFile: 'tools.json',
+      Coordination__Api__TokensFile: tokensFile,
       COORDINATION_MODEL_CHAT_URL: options.endpoint ?? `${page}/model`,
       // This demo is the supervisor, and counts the restarts.
       Coordination__Gateway__Restart: 'false',
@@ -39,18 +60,13 @@ function startAgent() {
     },
   })
   dev = child
-  createInterface(child.stdout).on('line', line => {
-    console.log(line)
-    if (!line.startsWith('Monitor:')) return
-    Object.assign(status, { isUp: true, starts: status.starts + 1, monitor: line.slice('Monitor:'.length).trim() })
-    console.log(`Chat:     ${page}`)
-  })
+  void announceWhenReady(child)
   child.on('error', error => {
     console.error(`${error.message}. Put the command \`coordination\` on the PATH, or name it in COORDINATION_BIN. See README.md.`)
     process.exit(1)
   })
   child.on('close', code => {
-    // After a failed start, `dev` has printed the cause.
+    // After a failed start, the host has printed the cause.
     if (!status.isUp) process.exit(code ?? 1)
     status.isUp = false
     startAgent()
@@ -66,8 +82,10 @@ async function route(request: IncomingMessage, response: ServerResponse, next: (
       return send(status)
     case 'POST /kill':
       return send(status.isUp && dev?.kill('SIGKILL'))
+    case 'POST /sign-in':
+      return send(tokens.get(searchParams.get('customer') ?? '') ?? null)
     case 'GET /shop/orders':
-      return send(findOrder(Number(searchParams.get('order'))))
+      return send(findOrder(Number(searchParams.get('order')), searchParams.get('customer')))
     case 'POST /shop/refunds':
       return send(pay((await json(request)) as Payment))
     case 'POST /model/chat/completions': {
@@ -89,7 +107,7 @@ const server = await createServer({
     proxy: {
       '/api': {
         target: api,
-        // A stream that breaks behind the proxy must break for the page too.
+        // A stream that breaks behind the proxy must end for the page too.
         configure: proxy => proxy.on('proxyRes', (from, _, to) => from.on('error', () => to.destroy())),
       },
     },

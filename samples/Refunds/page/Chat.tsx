@@ -1,43 +1,40 @@
-import { useChat } from '@ai-sdk/react'
+import { Chat as ChatState, useChat } from '@ai-sdk/react'
 import { DefaultChatTransport, lastAssistantMessageIsCompleteWithToolCalls, type DynamicToolUIPart, type UIMessage } from 'ai'
-import { useEffect } from 'react'
+import { chatFetch, followChat, isConnectionError } from 'coordination-agents/chat'
+import { useEffect, useRef, useState } from 'react'
 import { dollars } from '../demo/shop.ts'
 
 const api = '/api/v1/agents/refunds/chat'
-const examples = ['The grinder of order 1042 arrived broken. Can we refund it?', 'The kettle of order 1043 was returned. Please refund it.']
+const examples = ['The grinder of order 1042 arrived broken. Can I get a refund?', 'I have returned the frother of order 2001.']
 
-/** The request has not reached the agent, or its stream broke. Any other error is that of a refused or failed turn. */
-const isOutage = (error?: Error): boolean => error instanceof TypeError
-
-async function fetchFromAgent(...request: Parameters<typeof fetch>) {
-  const response = await fetch(...request)
-  if (response.status === 502) throw new TypeError('The agent is not running.')
-  return response
-}
-
-export async function loadMessages(id: string): Promise<UIMessage[]> {
-  const response = await fetch(`${api}/${encodeURIComponent(id)}/messages`)
-  if (!response.ok) throw new Error(await response.text())
-  return (await response.json()).messages
-}
-
-export function Chat({ id, earlier, isUp }: { id: string; earlier: UIMessage[]; isUp: boolean }) {
-  const { messages, status, error, sendMessage, resumeStream, addToolOutput } = useChat({
-    id,
-    messages: earlier,
-    resume: true,
-    transport: new DefaultChatTransport({ api, fetch: fetchFromAgent }),
-    sendAutomaticallyWhen: lastAssistantMessageIsCompleteWithToolCalls,
+function openChat(id: string, headers: Record<string, string>) {
+  const transport = new DefaultChatTransport({
+    api,
+    headers,
+    fetch: chatFetch,
+    // The server has the history, and earlier photos would exceed the limit of a request.
+    prepareSendMessagesRequest: ({ messages, trigger, messageId }) => ({ body: { id, messages: messages.slice(-1), trigger, messageId } }),
   })
-  const isBusy = status === 'submitted' || status === 'streaming' || isOutage(error)
-  const isUnanswered = messages.at(-1)?.role === 'user'
+  return { headers, chat: new ChatState({ id, transport, sendAutomaticallyWhen: lastAssistantMessageIsCompleteWithToolCalls }) }
+}
 
-  // Both are safe to repeat: a message with a known id starts no second turn.
-  useEffect(() => {
-    if (!isUp || !isOutage(error)) return
-    const timer = setTimeout(() => (isUnanswered ? sendMessage() : resumeStream()), 500)
-    return () => clearTimeout(timer)
-  }, [isUp, error, isUnanswered, sendMessage, resumeStream])
+export function Chat({ id, token }: { id: string; token: string }) {
+  const [{ chat, headers }] = useState(() => openChat(id, { Authorization: `Bearer ${token}` }))
+  const { messages, status, error, sendMessage, addToolOutput } = useChat({ chat })
+  const photo = useRef<HTMLInputElement>(null)
+  const isDown = isConnectionError(error)
+  const isBusy = status === 'submitted' || status === 'streaming' || isDown
+
+  // Loads the messages, resumes a broken stream, and shows what another tab has done.
+  useEffect(() => followChat(chat, { api, headers, intervalMs: 500 }), [chat, headers])
+
+  function show(part: UIMessage['parts'][number], key: number) {
+    if (part.type === 'text') return <p key={key}>{part.text.trim()}</p>
+    if (part.type === 'file') return <img key={key} src={part.url} alt={part.filename ?? 'Your photo'} />
+    if (part.type !== 'dynamic-tool') return null
+    if (part.toolName !== 'question') return <ToolCall key={key} part={part} />
+    return <Approval key={key} part={part} answer={output => addToolOutput({ tool: 'question', toolCallId: part.toolCallId, output })} />
+  }
 
   return (
     <>
@@ -55,30 +52,37 @@ export function Chat({ id, earlier, isUp }: { id: string; earlier: UIMessage[]; 
           )}
           {messages.map(message => (
             <div key={message.id} className={message.role}>
-              {message.parts.map((part, index) =>
-                part.type === 'text' ? (
-                  <p key={index}>{part.text.trim()}</p>
-                ) : part.type === 'dynamic-tool' ? (
-                  <Approval
-                    key={index}
-                    part={part}
-                    answer={output => addToolOutput({ tool: 'question', toolCallId: part.toolCallId, output })}
-                  />
-                ) : null,
-              )}
+              {message.parts.map(show)}
             </div>
           ))}
-          {isBusy && <p className="note">{isOutage(error) ? 'The agent is down. This answer continues when it is back.' : 'Working…'}</p>}
-          {error && !isOutage(error) && <p role="alert">{error.message}</p>}
+          {isBusy && <p className="note">{isDown ? 'The agent is down. This answer continues when it is back.' : 'Working…'}</p>}
+          {error && !isDown && <p role="alert">{error.message}</p>}
         </div>
       </div>
-      <form action={form => void sendMessage({ text: String(form.get('text')) })}>
+      <form action={form => sendWithPhoto(String(form.get('text')))}>
         <input name="text" aria-label="Message" placeholder="Ask about an order" autoComplete="off" required />
+        <input ref={photo} type="file" aria-label="Photo" accept="image/png,image/jpeg,image/webp" />
         <button className="primary" disabled={isBusy}>
           Send
         </button>
       </form>
     </>
+  )
+
+  function sendWithPhoto(text: string) {
+    // The form's reset empties the input's own list.
+    const chosen = new DataTransfer()
+    for (const file of photo.current?.files ?? []) chosen.items.add(file)
+    void sendMessage({ text, files: chosen.files })
+  }
+}
+
+function ToolCall({ part }: { part: DynamicToolUIPart }) {
+  const result = part.state === 'output-available' ? JSON.stringify(part.output) : (part.errorText ?? '…')
+  return (
+    <code className="tool">
+      {part.toolName}({JSON.stringify(part.input)}) → {result}
+    </code>
   )
 }
 

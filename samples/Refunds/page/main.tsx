@@ -1,17 +1,19 @@
-import type { UIMessage } from 'ai'
 import { useEffect, useState } from 'react'
 import { createRoot } from 'react-dom/client'
+import { customers } from '../demo/shop.ts'
 import type { Status } from '../demo/start.ts'
-import { Chat, loadMessages } from './Chat.tsx'
+import { Chat } from './Chat.tsx'
 import { Panel } from './Panel.tsx'
 
-// The conversation's key is in the address, so that a reload finds it.
-const id = new URLSearchParams(location.search).get('chat') ?? crypto.randomUUID()
-history.replaceState(null, '', `?${new URLSearchParams({ chat: id })}`)
+// The customer and the conversation's key are in the address, so that a reload or a second tab finds them.
+const address = new URLSearchParams(location.search)
+const customer = customers.find(name => name === address.get('customer')) ?? 'ann'
+const id = address.get('chat') ?? crypto.randomUUID()
+history.replaceState(null, '', `?${new URLSearchParams({ customer, chat: id })}`)
+const token: string = await (await fetch(`/sign-in?customer=${customer}`, { method: 'POST' })).json()
 
 function App() {
   const [status, setStatus] = useState<Status>()
-  const [messages, setMessages] = useState<UIMessage[]>()
 
   useEffect(() => {
     const read = async () => setStatus(await (await fetch('/status')).json())
@@ -19,18 +21,21 @@ function App() {
     return () => clearInterval(timer)
   }, [])
 
-  useEffect(() => {
-    if (status?.isUp && !messages) loadMessages(id).then(setMessages, console.error)
-  }, [status, messages])
-
   return (
     <>
       <main>
         <header>
           <h1>Refund desk</h1>
-          <a href="/">New chat</a>
+          <nav>
+            <span className="note">Signed in as {customer}</span>
+            {customers.map(name => (
+              <a key={name} href={`/?customer=${name}`}>
+                {name === customer ? 'New chat' : `Sign in as ${name}`}
+              </a>
+            ))}
+          </nav>
         </header>
-        {messages ? <Chat id={id} earlier={messages} isUp={status?.isUp ?? false} /> : <p className="note">Waiting for the agent…</p>}
+        <Chat id={id} token={token} />
       </main>
       <Panel status={status} />
     </>

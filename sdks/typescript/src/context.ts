@@ -62,6 +62,15 @@ export interface StartOptions extends RunSettings {
   key?: string
 }
 
+/** The authenticated caller of a run, or of the run at the top of its tree. */
+export interface Caller {
+  subject: string
+  /** The values of the claims that the agent's entry lists. */
+  claims: Record<string, string[]>
+  /** The team whose program has asserted this identity. Undefined if the HTTP API or a program without a team has. */
+  team?: string | undefined
+}
+
 export const contexts = new WeakMap<StartMessage, Context>()
 
 /** One execution of a step. What it returns is recorded, and a replay gets the same values in the same order. */
@@ -72,6 +81,10 @@ export class Context {
   readonly attempt: number
   readonly agentType: string
   readonly tenant: string
+  /** Undefined for a run without a caller, such as a scheduled or detached one. */
+  readonly caller: Caller | undefined
+  /** The further members of a chat page's request. They are as untrusted as the user's text. */
+  readonly requestBody: Record<string, unknown> | undefined
   readonly deadline: Date | undefined
   readonly fencingToken: number | undefined
   readonly traceparent: string | undefined
@@ -88,6 +101,9 @@ export class Context {
     this.attempt = start.attempt
     this.agentType = start.agentType ?? start.contract.replace(/\.v\d+$/, '')
     this.tenant = start.tenant
+    const { caller } = start
+    this.caller = caller ? { subject: caller.subject, claims: caller.claims ?? {}, team: caller.team ?? undefined } : undefined
+    this.requestBody = start.requestBody ?? undefined
     this.deadline = start.deadline ? new Date(start.deadline) : undefined
     this.fencingToken = start.fencingToken ?? undefined
     this.traceparent = start.traceparent ?? undefined

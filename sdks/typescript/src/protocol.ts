@@ -26,6 +26,8 @@ export interface StartMessage extends ScopeMessage {
   stepId: string
   attempt: number
   tenant: string
+  caller?: { subject: string; claims?: Record<string, string[]> | null; team?: string | null } | null
+  requestBody?: Record<string, unknown> | null
   deadline?: string
   fencingToken?: number
   traceparent?: string

@@ -40,6 +40,12 @@ export interface TestHostOptions {
   mcp?: string
 }
 
+/** What the agent finds as `ctx.caller` and `ctx.requestBody`. */
+export interface Sender {
+  caller?: { subject: string; claims?: Record<string, string[]> }
+  requestBody?: Record<string, unknown>
+}
+
 /** A run of a test host. */
 export interface Run<Out = unknown> {
   readonly id: string
@@ -100,15 +106,16 @@ export class TestHost implements AsyncDisposable {
   submit<In, Out, Given>(
     agent: Callee<In, Out, Given>,
     input: NoInfer<Given>,
-    options: RunSettings & { withinMs?: number } = {},
+    options: RunSettings & Pick<Sender, 'caller'> & { withinMs?: number } = {},
   ): Promise<Run<Out>> {
-    const { withinMs, ...settings } = options
-    return this.#submit(agent, input, settings, { withinMs: milliseconds(withinMs) })
+    const { withinMs, caller, ...settings } = options
+    return this.#submit(agent, input, settings, { withinMs: milliseconds(withinMs), caller })
   }
 
   /** Sends a turn to the conversation with this key. */
-  turn<In, Out, Given>(agent: Callee<In, Out, Given>, key: string, input: NoInfer<Given>): Promise<Run<Out>> {
-    return this.#submit(agent, input, {}, { conversation: key })
+  turn<In, Out, Given>(agent: Callee<In, Out, Given>, key: string, input: NoInfer<Given>, options: Sender = {}): Promise<Run<Out>> {
+    requireKnown('A turn', options, ['caller', 'requestBody'])
+    return this.#submit(agent, input, {}, { conversation: key, ...options })
   }
 
   /** Skips time, and waits until the engine is idle. */
@@ -192,7 +199,7 @@ export class TestHost implements AsyncDisposable {
 
   #submit<In, Out, Given>(agent: Callee<In, Out, Given>, input: Given, settings: RunSettings, more: JsonObject): Promise<Run<Out>> {
     const contract = contractOf(agent)
-    const members = runMembers('A run', contract, input, settings, ['withinMs', ...RUN_SETTINGS])
+    const members = runMembers('A run', contract, input, settings, ['withinMs', 'caller', ...RUN_SETTINGS])
     return this.#ask('submit', { ...members, ...more }).then(id => ({ id: id as string, contract }))
   }
 

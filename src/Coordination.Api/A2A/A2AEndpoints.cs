@@ -1,18 +1,28 @@
+using System.Security.Cryptography;
 using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Net.Http.Headers;
 
 namespace Coordination.Api;
 
 /// <summary>Serves each entry as an A2A 1.0 agent: its card, and the JSON-RPC binding.</summary>
-internal sealed class A2AEndpoints(ToolCatalog catalog, ToolRuns runs, A2ATasks tasks, StreamLimit streams)
+internal sealed class A2AEndpoints(
+    ToolCatalog catalog,
+    ToolRuns runs,
+    A2ATasks tasks,
+    A2ATaskList list,
+    StreamLimit streams,
+    ReleaseDefaults? defaults = null
+)
 {
     private const string SendStreaming = "SendStreamingMessage";
     private const string Subscribe = "SubscribeToTask";
 
-    public static void Add(IServiceCollection services) => services.AddSingleton<A2ATasks>().AddSingleton<A2AEndpoints>();
+    public static void Add(IServiceCollection services) =>
+        services.AddSingleton<A2ATasks>().AddSingleton<A2ATaskList>().AddSingleton<A2AEndpoints>();
 
     public static void Map(RouteGroupBuilder api)
     {
@@ -32,7 +42,10 @@ internal sealed class A2AEndpoints(ToolCatalog catalog, ToolRuns runs, A2ATasks 
         var request = http.Request;
         var url = $"{request.Scheme}://{request.Host.ToUriComponent()}{RequestPath.Above(request, depth)}/a2a/";
         var usesBearer = request.Headers.Authorization.ToString().StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase);
-        return Results.Json(A2ACard.Of(agent, url, usesBearer), ApiJson.Options);
+        var card = JsonSerializer.SerializeToUtf8Bytes(A2ACard.Of(agent, url, usesBearer), ApiJson.Options);
+        http.Response.Headers.CacheControl = "private, max-age=60";
+        var version = new EntityTagHeaderValue($"\"{Convert.ToHexStringLower(SHA256.HashData(card), 0, 16)}\"");
+        return Results.Bytes(card, "application/json; charset=utf-8", entityTag: version);
     }
 
     /// <summary>Refusals that concern access or load keep their HTTP status and <c>Retry-After</c>. The others are JSON-RPC errors.</summary>
@@ -47,7 +60,7 @@ internal sealed class A2AEndpoints(ToolCatalog catalog, ToolRuns runs, A2ATasks 
         }
         catch (A2AError error)
         {
-            return Refused(request, error.Code, error.Message);
+            return Refused(http.Request, request, error.Code, error.Message);
         }
         catch (ToolRefusal refusal) when (refusal.Status is 400 or 404 or 409 or 410 or 422)
         {
@@ -55,7 +68,7 @@ internal sealed class A2AEndpoints(ToolCatalog catalog, ToolRuns runs, A2ATasks 
                 request.ValueKind == JsonValueKind.Undefined ? A2ACode.ParseError
                 : refusal.Code is RefusalCode.NotFound or RefusalCode.Gone ? A2ACode.TaskNotFound
                 : A2ACode.InvalidParams;
-            return Refused(request, code, refusal.Message);
+            return Refused(http.Request, request, code, refusal.Message);
         }
     }
 
@@ -64,23 +77,28 @@ internal sealed class A2AEndpoints(ToolCatalog catalog, ToolRuns runs, A2ATasks 
         if (request.At("jsonrpc").AsString() != "2.0" || IdOf(request) is null || request.At("method").AsString() is not { } method)
             throw new A2AError(A2ACode.InvalidRequest, "Send one JSON-RPC 2.0 request with an id and a method.");
         // A request without the header stands for version 0.3, but previews of the .NET client omit it. The methods of 0.3 have other names.
-        if (
-            http.Request.Headers["A2A-Version"].ToString().Split('.') is not ([""] or ["1", "0", ..])
-            || method.Contains('/', StringComparison.Ordinal)
-        )
+        if (VersionOf(http.Request).Split('.') is not ([""] or ["1", "0", ..]) || method.Contains('/', StringComparison.Ordinal))
             throw new A2AError(A2ACode.VersionNotSupported, $"This agent supports only version {A2ACard.Version} of A2A.");
         if (method is SendStreaming or Subscribe)
             streams.Enter(http);
 
         var (caller, parameters, aborted) = (Caller.Of(http), request.At("params"), http.RequestAborted);
+        if (parameters.At("historyLength").AsInteger() < 0 || parameters.At("configuration").At("historyLength").AsInteger() < 0)
+            throw new A2AError(A2ACode.InvalidParams, "The parameter historyLength must not be negative.");
+        if (method == "SendMessage" && parameters.At("configuration").At("returnImmediately").ValueKind != JsonValueKind.True)
+            return Single(
+                Response(
+                    request,
+                    new { task = (await tasks.SendAndWaitAsync(caller, tool, A2AMessage.In(parameters), aborted)).Snapshot() }
+                )
+            );
         var id = method is "SendMessage" or SendStreaming
             ? await tasks.SendAsync(caller, tool, A2AMessage.In(parameters), aborted)
             : parameters.At("id").AsString();
         switch (method)
         {
             case "SendMessage":
-                var blocks = parameters.At("configuration").At("returnImmediately").ValueKind != JsonValueKind.True;
-                var sent = await tasks.GetAsync(caller, tool, id, blocks ? A2ATasks.BlockingWait : TimeSpan.Zero, aborted);
+                var sent = await tasks.GetAsync(caller, tool, id, TimeSpan.Zero, aborted);
                 return Single(Response(request, new { task = sent.Snapshot() }));
             case SendStreaming or Subscribe:
                 var task = await tasks.GetAsync(caller, tool, id, TimeSpan.Zero, aborted);
@@ -94,7 +112,9 @@ internal sealed class A2AEndpoints(ToolCatalog catalog, ToolRuns runs, A2ATasks 
                 return Single(Response(request, (await tasks.GetAsync(caller, tool, id, TimeSpan.Zero, aborted)).Snapshot()));
             case "CancelTask":
                 return Single(Response(request, (await tasks.CancelAsync(caller, tool, id, aborted)).Snapshot()));
-            case "ListTasks" or "GetExtendedAgentCard":
+            case "ListTasks":
+                return Single(Response(request, await list.ListAsync(caller, tool, parameters, aborted)));
+            case "GetExtendedAgentCard":
                 throw new A2AError(A2ACode.UnsupportedOperation, $"This agent does not support {method}.");
             default:
                 throw method.Contains("PushNotificationConfig", StringComparison.Ordinal)
@@ -111,9 +131,12 @@ internal sealed class A2AEndpoints(ToolCatalog catalog, ToolRuns runs, A2ATasks 
         return tool;
     }
 
-    /// <summary>A streaming method gets its error as an event, because the .NET client takes a JSON body for an empty stream.</summary>
-    private static IResult Refused(JsonElement request, A2ACode code, string message) =>
-        request.At("method").AsString() is SendStreaming or Subscribe
+    private static string VersionOf(HttpRequest http) =>
+        http.Headers["A2A-Version"].ToString() is { Length: > 0 } version ? version : http.Query["A2A-Version"].ToString();
+
+    /// <summary>Previews of the .NET client name no version, and take a JSON body for an empty stream. They get a stream's error as an event.</summary>
+    private IResult Refused(HttpRequest http, JsonElement request, A2ACode code, string message) =>
+        request.At("method").AsString() is SendStreaming or Subscribe && (defaults?.FollowsA2A is not true || VersionOf(http) == "")
             ? Results.Text($"data: {Error(request, code, message)}\n\n", "text/event-stream")
             : Single(Error(request, code, message));
 
@@ -122,7 +145,16 @@ internal sealed class A2AEndpoints(ToolCatalog catalog, ToolRuns runs, A2ATasks 
     private static string Response(JsonElement request, object result) => Envelope(request, "result", result);
 
     private static string Error(JsonElement request, A2ACode code, string message) =>
-        Envelope(request, "error", new { code = (int)code, message = Text.Bounded(message, 4_000) });
+        Envelope(
+            request,
+            "error",
+            new
+            {
+                code = (int)code,
+                message = Text.Bounded(message, 4_000),
+                data = A2AError.DetailsOf(code),
+            }
+        );
 
     /// <summary>Unlike a property, an entry of a dictionary is written if it is null, as JSON-RPC requires of an unknown id.</summary>
     private static string Envelope(JsonElement request, string member, object value) =>

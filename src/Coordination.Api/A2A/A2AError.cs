@@ -21,6 +21,20 @@ internal sealed class A2AError(A2ACode code, string message) : Exception(message
 {
     public A2ACode Code => code;
 
+    /// <summary>Returns the <c>ErrorInfo</c> of an error that A2A defines; null for one of JSON-RPC.</summary>
+    public static object? DetailsOf(A2ACode code) =>
+        code < A2ACode.VersionNotSupported
+            ? null
+            : new[]
+            {
+                new Dictionary<string, string>(StringComparer.Ordinal)
+                {
+                    ["@type"] = "type.googleapis.com/google.rpc.ErrorInfo",
+                    ["reason"] = System.Text.Json.JsonNamingPolicy.SnakeCaseUpper.ConvertName($"{code}"),
+                    ["domain"] = "a2a-protocol.org",
+                },
+            };
+
     public static A2AError NoPushNotifications() =>
         new(A2ACode.PushNotificationNotSupported, "This agent sends no push notifications. Use SubscribeToTask or GetTask.");
 }

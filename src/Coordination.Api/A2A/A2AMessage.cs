@@ -36,11 +36,38 @@ internal sealed record A2AMessage(string Id, string? ContextId, string? TaskId, 
         return new(id, Name(message, "contextId"), Name(message, "taskId"), texts, data is [var only] ? only : null);
     }
 
-    /// <summary>Returns the answer with its question's id, without which a repeated message would answer the next question.</summary>
-    public (string Question, JsonElement Value) Answer() =>
-        Data is { } data && data.At("question").AsString() is { } question && IsSet(data.At("answer"))
-            ? (question, data.At("answer"))
-            : throw Invalid("""An answer needs the data part {"question": ID, "answer": VALUE}, with the id from the task's status.""");
+    /// <summary>What a repeat of the message must match.</summary>
+    public string Content => InputIdentity.Of(ToolJson.Of(new { Texts, Data }));
+
+    /// <summary>Returns the key of the question that the message answers, and the answer. Plain text answers the only open question.</summary>
+    public (string Question, JsonElement Value) Answer(IReadOnlyList<RunQuestion> open)
+    {
+        if (Data is { } data && data.At("question").AsString() is { } question && IsSet(data.At("answer")))
+            return (question, data.At("answer"));
+        return (Data, open) switch
+        {
+            (null, [var only]) => (only.Key, ValueOf(string.Join('\n', Texts), only.Asked.Schema)),
+            (null, []) => throw Invalid("The task has no open question. Read its status with GetTask."),
+            _ => throw Invalid(
+                """This answer needs the data part {"question": ID, "answer": VALUE}, with the id from the task's status."""
+            ),
+        };
+    }
+
+    /// <summary>Reads a text as the first of these that fits the question: a string, yes or no, and JSON.</summary>
+    private static JsonElement ValueOf(string text, JsonElement? schema)
+    {
+        var word = text.Trim().TrimEnd('.', '!').ToUpperInvariant();
+        JsonElement?[] readings =
+        [
+            ToolJson.Of(text),
+            word is "YES" or "TRUE" or "NO" or "FALSE" ? ToolJson.Of(word is "YES" or "TRUE") : null,
+            UntrustedJson.Parse(Encoding.UTF8.GetBytes(text)),
+        ];
+        return readings.FirstOrDefault(one =>
+                one is { } value && (schema is not { } rules || JsonShape.Problems(rules, value, "answer").Count == 0)
+            ) ?? readings[0]!.Value;
+    }
 
     /// <summary>An empty string is ProtoJSON's form of an absent one.</summary>
     private static string? Name(JsonElement message, string member) =>

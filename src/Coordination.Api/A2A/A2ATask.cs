@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Coordination.Workers;
 
@@ -12,14 +13,25 @@ internal sealed record A2ATask(ServedTool Tool, ToolRun Run, string ContextId, b
 {
     public string Id => $"{Run.Id}";
 
+    /// <summary>As A2A names it, without the prefix.</summary>
+    public string State =>
+        Run switch
+        {
+            { Outcome.Error: not null } => Run.Outcome.Status == RunInfo.Cancelled ? "CANCELED" : "FAILED",
+            { Outcome: not null } or { Status: RunInfo.Completed } => "COMPLETED",
+            { EndedAt: not null } => Run.Status == RunInfo.Cancelled ? "CANCELED" : "FAILED",
+            { Questions.Count: > 0 } => "INPUT_REQUIRED",
+            _ => IsQueued ? "SUBMITTED" : "WORKING",
+        };
+
     /// <summary>The task has no provisional text: only a stream carries that.</summary>
-    public object Snapshot() =>
+    public object Snapshot(bool withArtifacts = true) =>
         new
         {
             Id,
             ContextId,
             status = Status(),
-            artifacts = Reply() is { } reply ? new[] { Artifact(reply) } : null,
+            artifacts = withArtifacts && Reply() is { } reply ? new[] { Artifact(reply) } : null,
         };
 
     public object StatusUpdate() =>
@@ -72,27 +84,32 @@ internal sealed record A2ATask(ServedTool Tool, ToolRun Run, string ContextId, b
         ];
 
     private object Status() =>
-        Run switch
-        {
-            { Outcome: { Error: null, Missing: { Count: > 0 } missing } } => Status(
-                "COMPLETED",
-                [new($"The result is degraded. Missing: {string.Join("; ", missing)}")]
-            ),
-            { Outcome: { Error: null } } => Status("COMPLETED", []),
-            { Outcome: { } outcome } => Status(outcome.Status == RunInfo.Cancelled ? "CANCELED" : "FAILED", [new(outcome.Error)]),
-            { Questions.Count: > 0 } => Status("INPUT_REQUIRED", [.. Run.Questions.SelectMany(PartsOf)]),
-            _ => Status(IsQueued ? "SUBMITTED" : "WORKING", []),
-        };
+        Status(
+            Run switch
+            {
+                { Outcome: { Error: null, Missing: { Count: > 0 } missing } } =>
+                [
+                    new($"The result is degraded. Missing: {string.Join("; ", missing)}"),
+                ],
+                { Outcome.Error: { } error } => [new(error)],
+                { Outcome: null, Questions.Count: > 0 } => [.. Run.Questions.SelectMany(PartsOf)],
+                { Outcome: null } when IsQueued => [new("The task waits for an earlier task of its context, which may need an answer.")],
+                _ => [],
+            }
+        );
 
-    private object Status(string state, IReadOnlyList<A2APart> parts) =>
+    private object Status(IReadOnlyList<A2APart> parts) =>
         new
         {
-            state = $"TASK_STATE_{state}",
+            state = $"TASK_STATE_{State}",
+            timestamp = (Run.EndedAt ?? Run.AcceptedAt).UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture),
             message = parts.Count == 0
                 ? null
                 : new
                 {
-                    messageId = Run.Outcome is null ? string.Join('-', Run.Questions.Select(question => question.Key)) : Id,
+                    messageId = Run.Outcome is not null ? Id
+                    : IsQueued ? $"{Id}-queued"
+                    : string.Join('-', Run.Questions.Select(question => question.Key)),
                     role = "ROLE_AGENT",
                     taskId = Id,
                     ContextId,

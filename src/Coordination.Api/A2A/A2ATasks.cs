@@ -5,9 +5,18 @@ using Coordination.Workers;
 namespace Coordination.Api;
 
 /// <summary>The operations of A2A on a caller's runs. They throw <see cref="A2AError"/> and <see cref="ToolRefusal"/>.</summary>
-internal sealed class A2ATasks(ToolRuns runs, ToolConversations conversations, TurnStream turns, TimeProvider time)
+internal sealed class A2ATasks(
+    ToolRuns runs,
+    ToolConversations conversations,
+    TurnStream turns,
+    TurnQueue queue,
+    RequestKeys keys,
+    A2ATaskList list,
+    TimeProvider time,
+    ReleaseDefaults? defaults = null
+)
 {
-    /// <summary>A blocking call returns before the 100 seconds after which an <see cref="HttpClient"/> gives up, so that the client learns the task's id.</summary>
+    /// <summary>Without the new defaults, a blocking call returns before the 100 seconds after which an <see cref="HttpClient"/> gives up, so that the client learns the task's id.</summary>
     public static readonly TimeSpan BlockingWait = TimeSpan.FromSeconds(90);
 
     private static readonly TimeSpan CancellationWait = TimeSpan.FromSeconds(5);
@@ -24,15 +33,59 @@ internal sealed class A2ATasks(ToolRuns runs, ToolConversations conversations, T
         {
             var conversation = await conversations.OpenAsync(caller, tool, message.ConversationKey, cancellationToken);
             var turn = await conversations.SendAsync(conversation, message.Id, input, labels: null, cancellationToken);
+            if (turn.Status == TurnStatus.Queued && defaults?.InterruptsQuestions is true)
+                await queue.PassAsync(conversation, turn, cancellationToken);
             return $"{turn.RunId}";
         }
-        if (message.ContextId is not null)
-            throw new A2AError(A2ACode.InvalidParams, "This agent holds no conversations. Start each task without a contextId.");
+        if (message.ContextId is { } context && !await list.IsContextAsync(caller, tool, context, cancellationToken))
+            throw new A2AError(A2ACode.InvalidParams, "This agent holds no conversations. Send a contextId that it has returned, or none.");
         if (message.Id.Length > ToolCall.MaxKeyLength)
             throw new A2AError(A2ACode.InvalidParams, $"A messageId may have {ToolCall.MaxKeyLength} characters.");
-        var run = await runs.StartAsync(caller, tool, new ToolRequest(message.Id, input), TimeSpan.Zero, cancellationToken);
+        var request = new ToolRequest(message.Id, input)
+        {
+            Labels = message.ContextId is null ? [] : [new(A2ATaskList.ContextLabel, message.ContextId)],
+        };
+        var run = await runs.StartAsync(caller, tool, request, TimeSpan.Zero, cancellationToken);
         return $"{run.Id}";
     }
+
+    /// <summary>Sends a message, and returns its task when that has ended or asks a question.</summary>
+    public async Task<A2ATask> SendAndWaitAsync(Caller caller, ServedTool tool, A2AMessage message, CancellationToken cancellationToken)
+    {
+        if (defaults?.FollowsA2A is not true)
+            return await GetAsync(caller, tool, await SendAsync(caller, tool, message, cancellationToken), BlockingWait, cancellationToken);
+        // Sending needs a slot too. If another call takes it meanwhile, the client repeats this one with its messageId.
+        runs.TakeWaitSlot(caller).Dispose();
+        var id = await SendAsync(caller, tool, message, cancellationToken);
+        using var slot = runs.TakeWaitSlot(caller);
+        while (true)
+        {
+            var task = await OwnAsync(caller, tool, id, cancellationToken);
+            await PassQuestionAsync(caller, task, cancellationToken);
+            var (run, isStopping) = await runs.StateWithSlotAsync(
+                caller,
+                id,
+                task.IsQueued ? BusyPollInterval : ServedTool.LongestWait,
+                cancellationToken
+            );
+            if (run is not { Outcome: null, Questions.Count: 0 })
+                return task with { Run = run, IsQueued = false };
+            if (isStopping)
+                throw new ToolRefusal(
+                    RefusalCode.Unavailable,
+                    "The server is shutting down. The task continues, so repeat the call with its messageId."
+                );
+            // A ballot ends the wait too, and A2A does not show it.
+            await Task.Delay(CancellationPollInterval, time, cancellationToken);
+        }
+    }
+
+    /// <summary>Under the new defaults, a queued task interrupts the one before it when that asks the caller.</summary>
+    private async Task<bool> PassQuestionAsync(Caller caller, A2ATask task, CancellationToken cancellationToken) =>
+        task.IsQueued
+        && defaults?.InterruptsQuestions is true
+        && await conversations.FindByRunAsync(caller, task.Tool, task.Run.Id, cancellationToken) is var (conversation, turn)
+        && await queue.PassAsync(conversation, turn, cancellationToken);
 
     /// <summary>Returns a task when it has ended or asks a question, or when the wait is over.</summary>
     public async Task<A2ATask> GetAsync(Caller caller, ServedTool tool, string? id, TimeSpan wait, CancellationToken cancellationToken)
@@ -67,11 +120,13 @@ internal sealed class A2ATasks(ToolRuns runs, ToolConversations conversations, T
         yield return new { task = task.Snapshot() };
         if (task.Run.Outcome is not null)
             yield break;
+        while (await PassQuestionAsync(caller, task, cancellationToken))
+            await Task.Delay(BusyPollInterval, time, cancellationToken);
         // The client may have text from an earlier stream, so the first chunk replaces the artifact.
         var append = false;
         var events = task.Tool.Chat is null
             ? PollAsync(caller, task, cancellationToken)
-            : turns.FollowAsync(caller, task.Tool, task.Run.Id, shown: "", cancellationToken);
+            : turns.FollowAsync(caller, task.Tool, task.Run.Id, cancellationToken);
         await foreach (var happened in events)
         {
             switch (happened)
@@ -89,10 +144,10 @@ internal sealed class A2ATasks(ToolRuns runs, ToolConversations conversations, T
                     append = true;
                     break;
                 case TurnEvent.Asked asked:
-                    yield return (task with { Run = task.Run with { Questions = asked.Questions } }).StatusUpdate();
+                    yield return (task with { Run = task.Run with { Questions = asked.Questions }, IsQueued = false }).StatusUpdate();
                     break;
                 case TurnEvent.Ended ended:
-                    task = task with { Run = task.Run with { Outcome = ended.Outcome } };
+                    task = task with { Run = task.Run with { Outcome = ended.Outcome, EndedAt = time.GetUtcNow() } };
                     if (task.Reply() is { } reply)
                         yield return task.ArtifactUpdate(append ? new("") : reply, append, lastChunk: true);
                     yield return task.StatusUpdate();
@@ -126,13 +181,25 @@ internal sealed class A2ATasks(ToolRuns runs, ToolConversations conversations, T
         var task = await OwnAsync(caller, tool, message.TaskId, cancellationToken);
         if (message.ContextId is { } context && context != task.ContextId)
             throw new A2AError(A2ACode.InvalidParams, "The task has another contextId.");
+        // Without this, a repeated text would answer the next question.
+        var sent = await keys.OfAsync(caller, $"A2A {task.Id}", message.Id, message.Content, cancellationToken);
+        var isText = message.Data is null;
+        if (isText && await keys.IsRepeatAsync(sent, cancellationToken))
+            return task.Id;
         if (task.Run.EndedAt is not null)
             throw new A2AError(
                 A2ACode.UnsupportedOperation,
                 "The task has ended. Read it with GetTask, or send a message without a taskId."
             );
-        var (key, answer) = message.Answer();
-        return await runs.AnswerAsync(caller, task.Id, question => question.Key == key ? answer : null, cancellationToken) > 0
+        var (key, answer) = message.Answer((await runs.WithQuestionsAsync(caller, task.Run, cancellationToken)).Questions);
+        return
+            await runs.AnswerAsync(
+                caller,
+                task.Id,
+                question => question.Key == key ? answer : null,
+                cancellationToken,
+                isText ? sent : null
+            ) > 0
             ? task.Id
             : throw new A2AError(A2ACode.InvalidParams, "This question is not open. Read the task's status with GetTask.");
     }
@@ -142,7 +209,7 @@ internal sealed class A2ATasks(ToolRuns runs, ToolConversations conversations, T
     {
         var run = await runs.OwnAsync(caller, id, cancellationToken);
         if (run.Name == tool.Name && !tool.IsConversation)
-            return new A2ATask(tool, run, $"{run.Id}", IsQueued: false);
+            return new A2ATask(tool, run, await list.ContextOfAsync(run.Id, cancellationToken), IsQueued: false);
         return run.Name == tool.Name && await conversations.FindByRunAsync(caller, tool, run.Id, cancellationToken) is { } found
             ? new A2ATask(tool, run, found.Conversation.Key, found.Turn.Status == TurnStatus.Queued)
             : throw new A2AError(A2ACode.TaskNotFound, "There is no such run.");
@@ -153,7 +220,7 @@ internal sealed class A2ATasks(ToolRuns runs, ToolConversations conversations, T
         {
             { Data: { } data, Texts.Count: 0 } => data,
             _ when tool.Chat is null => throw new A2AError(A2ACode.ContentTypeNotSupported, "This agent takes one data part, and no text."),
-            { Data: null } => ChatText.InputOf(tool, string.Join('\n', message.Texts)),
+            { Data: null } => ChatText.InputOf(tool, string.Join('\n', message.Texts), files: []),
             _ => throw new A2AError(A2ACode.InvalidParams, "Send either text or one data part with the whole input."),
         };
 }

@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Coordination.Workers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -14,25 +12,32 @@ internal sealed class ChatEndpoints(
     ToolCatalog catalog,
     ToolConversations conversations,
     ToolRuns runs,
-    TurnStream turns,
+    TurnQueue queue,
+    ChatReads reads,
+    ChatRevisions revisions,
+    ChatStream stream,
     StreamLimit streams,
-    TimeProvider time
+    ReleaseDefaults? defaults = null
 )
 {
-    private const int PageTurns = 50;
-    private static readonly TimeSpan QueueInterval = TimeSpan.FromMilliseconds(500);
-
-    public static void Add(IServiceCollection services) => services.AddSingleton<TurnStream>().AddSingleton<ChatEndpoints>();
+    public static void Add(IServiceCollection services) =>
+        services
+            .AddSingleton<TurnStream>()
+            .AddSingleton<TurnQueue>()
+            .AddSingleton<ChatStream>()
+            .AddSingleton<ChatReads>()
+            .AddSingleton<ChatRevisions>()
+            .AddSingleton<ChatEndpoints>();
 
     public static void Map(RouteGroupBuilder api)
     {
         var chat = ((IEndpointRouteBuilder)api).ServiceProvider.GetRequiredService<ChatEndpoints>();
+        api.MapGet("/agents/{name}/chat", (HttpRequest request) => chat.ListChatsAsync(request.HttpContext));
         api.MapPost("/agents/{name}/chat", (HttpRequest request) => chat.SendAsync(request.HttpContext));
         api.MapGet("/agents/{name}/chat/{key}/stream", (HttpRequest request) => chat.ResumeAsync(request.HttpContext));
         api.MapGet("/agents/{name}/chat/{key}/messages", (HttpRequest request) => chat.ListAsync(request.HttpContext));
     }
 
-    /// <summary>An edit repeats a message's id with another text, so the conversation refuses it.</summary>
     private async Task<IResult> SendAsync(HttpContext http)
     {
         var (request, token) = (UiRequest.Read(await RequestBody.ReadAsync(http.Request)), http.RequestAborted);
@@ -40,169 +45,100 @@ internal sealed class ChatEndpoints(
         streams.Enter(http);
         if (!request.IsAnswer)
         {
-            var input = ChatText.InputOf(conversation.Tool, request.Text);
-            var turn = await conversations.SendAsync(conversation, request.MessageId, input, labels: null, token);
-            return Respond(http, conversation, turn.RunId, queued: turn.Status == TurnStatus.Queued ? turn : null);
+            var input = ChatText.InputOf(conversation.Tool, request.Text, request.Files);
+            conversation = WithBody(conversation, request);
+            var id = await revisions.PrepareAsync(conversation, request, input, token);
+            var turn = await conversations.SendAsync(conversation, id, input, labels: null, token);
+            return Respond(http, conversation, turn.RunId, shown: [], queued: turn.Status == TurnStatus.Queued ? turn : null);
         }
 
         if (
             !Guid.TryParse(request.MessageId, out var runId)
-            || (await conversations.FindByRunAsync(conversation.Caller, conversation.Tool, runId, token))?.Conversation.Stored
-                != conversation.Stored
+            || await conversations.FindByRunAsync(conversation.Caller, conversation.Tool, runId, token) is not var (found, continued)
+            || found.Stored != conversation.Stored
         )
             throw new ToolRefusal(RefusalCode.NotFound, "The conversation has no such message.");
         // Each question has its own key, so a repeated answer cannot answer the next one.
-        await runs.AnswerAsync(
-            conversation.Caller,
-            $"{runId}",
-            open => request.Questions.FirstOrDefault(one => one.Key == open.Key)?.Answer,
-            token
-        );
-        return Respond(http, conversation, runId, continued: request);
+        await runs.AnswerAsync(conversation.Caller, $"{runId}", request.AnswerTo, token, textLength: request.Text.Length);
+        return Respond(http, conversation, runId, request.Parts, queued: continued.Status == TurnStatus.Queued ? continued : null);
+    }
+
+    /// <summary>Earlier releases ignored a page's body, so without the new defaults a large one is still ignored.</summary>
+    private CallerConversation WithBody(CallerConversation conversation, UiRequest request)
+    {
+        if (StoredRequest.Fits(StoredRequest.Of(conversation.Caller.IdentityFor(conversation.Tool), request.Body)))
+            return conversation with { Caller = conversation.Caller with { PageBody = request.Body } };
+        return defaults?.MarksChatMessages is true ? throw new ToolRefusal(RefusalCode.TooLarge, StoredRequest.TooLarge) : conversation;
     }
 
     /// <summary>Repeats the current turn from its beginning. If all have ended it repeats the last one, because the page may have missed its end.</summary>
     private async Task<IResult> ResumeAsync(HttpContext http)
     {
-        var conversation = await OpenAsync(http, RequestPath.Parameter(http, "key"));
-        if (await conversations.TurnsAsync(conversation, before: null, limit: 1, http.RequestAborted) is not [var turn])
+        var (conversation, token) = (await OpenAsync(http, RequestPath.Parameter(http, "key")), http.RequestAborted);
+        if (await reads.TurnsAsync(conversation, before: null, token, limit: 1) is not ([var turn], _))
             return Results.NoContent();
         streams.Enter(http);
-        return Respond(http, conversation, (await RunningBeforeAsync(conversation, turn, http.RequestAborted) ?? turn).RunId);
+        var running = await queue.RunningBeforeAsync(conversation, turn, token);
+        // The sender of the queued turn may have lost its connection.
+        if (running is not null && turn.Status == TurnStatus.Queued && defaults?.InterruptsQuestions is true)
+            await queue.PassAsync(conversation, turn, token);
+        return Respond(http, conversation, (running ?? turn).RunId, shown: [], queued: null);
     }
 
     private async Task<IResult> ListAsync(HttpContext http)
     {
-        var conversation = await OpenAsync(http, RequestPath.Parameter(http, "key"));
-        var before = int.MaxValue;
-        if (
-            http.Request.Query.TryGetValue("before", out var given)
-            && !int.TryParse(given, NumberStyles.None, CultureInfo.InvariantCulture, out before)
-        )
-            throw new ToolRefusal(RefusalCode.InvalidRequest, "The parameter before must be the number of a turn.");
-        var page = await conversations.TurnsAsync(conversation, before, PageTurns, http.RequestAborted);
-        if (page.Count > 0)
-            await conversations.NoteReadAsync(conversation, http.RequestAborted);
+        var (conversation, token) = (await OpenAsync(http, RequestPath.Parameter(http, "key")), http.RequestAborted);
+        var number = TurnBefore(http.Request);
+        // The version is read first, so that it is never newer than the messages.
+        var version = await reads.VersionAsync(conversation, token);
+        if (http.Request.Query["version"] == version)
+            return Results.NoContent();
+        var (turns, before) = await reads.TurnsAsync(conversation, number, token);
+        if (turns.Count > 0)
+            await conversations.NoteReadAsync(conversation.Caller, conversation.Tool, token);
+        List<object> messages = [];
+        foreach (var turn in turns)
+            messages.AddRange(await reads.MessagesAsync(conversation.Tool, turn, token));
+        var running = turns.FirstOrDefault(turn => turn.EndedAt is null)?.RunId;
         return Results.Json(
-            new
+            new Dictionary<string, object?>(StringComparer.Ordinal)
             {
-                messages = page.SelectMany(turn => MessagesOf(conversation.Tool, turn)),
-                before = page is [{ Number: > 1 } first, ..] ? first.Number : (int?)null,
+                ["messages"] = messages,
+                ["before"] = before,
+                ["version"] = version,
+                ["running"] = running,
             },
-            JsonSerializerOptions.Web
+            ApiJson.Options
         );
     }
 
-    /// <summary>A turn without a reply has an empty message, whose place a resumed stream takes.</summary>
-    private static object[] MessagesOf(ServedTool tool, StoredTurn turn)
-    {
-        var reply = turn.Reply is null ? "" : ChatText.ReplyOf(tool, JsonElement.Parse(turn.Reply));
-        return
-        [
-            new
-            {
-                id = turn.MessageId,
-                role = "user",
-                parts = PartsOf(ChatText.MessageOf(tool, JsonElement.Parse(turn.Input))),
-            },
-            new
-            {
-                id = turn.RunId,
-                role = "assistant",
-                parts = reply.Length == 0 ? [] : PartsOf(reply),
-            },
-        ];
+    private static int? TurnBefore(HttpRequest request) =>
+        !request.Query.TryGetValue("before", out var given) ? null
+        : int.TryParse(given, NumberStyles.None, CultureInfo.InvariantCulture, out var before) ? before
+        : throw new ToolRefusal(RefusalCode.InvalidRequest, "The parameter before must be the number of a turn.");
 
-        static object[] PartsOf(string text) =>
-            [
-                new
-                {
-                    type = "text",
-                    text,
-                    state = "done",
-                },
-            ];
+    private async Task<IResult> ListChatsAsync(HttpContext http)
+    {
+        // Any key checks the caller's access to the entry.
+        var any = await OpenAsync(http, "list");
+        DateTimeOffset? before =
+            !http.Request.Query.TryGetValue("before", out var given) ? null
+            : DateTimeOffset.TryParse(given, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+                ? time.ToUniversalTime()
+            : throw new ToolRefusal(RefusalCode.InvalidRequest, "The parameter before must be the member before of the previous page.");
+        return Results.Json(await reads.ChatsAsync(any.Caller, any.Tool, before, http.RequestAborted), ApiJson.Options);
     }
 
     private TurnResponse Respond(
         HttpContext http,
         CallerConversation conversation,
         Guid runId,
-        UiRequest? continued = null,
-        StoredTurn? queued = null
+        IReadOnlyList<UiPart> shown,
+        StoredTurn? queued
     )
     {
         http.Response.Headers["X-Vercel-AI-UI-Message-Stream"] = "v1";
-        return new TurnResponse(ChunksAsync, UiChunks.Error);
-
-        async IAsyncEnumerable<string> ChunksAsync([EnumeratorCancellation] CancellationToken cancellationToken)
-        {
-            foreach (var chunk in UiChunks.Start(runId, continued?.Questions ?? []))
-                yield return chunk;
-            if (queued is not null)
-                await PassQuestionsAsync(conversation, queued, cancellationToken);
-            var chunks = new UiChunks();
-            await foreach (
-                var happened in turns.FollowAsync(conversation.Caller, conversation.Tool, runId, continued?.Text ?? "", cancellationToken)
-            )
-            {
-                foreach (var chunk in chunks.Of(happened))
-                    yield return chunk;
-            }
-        }
-    }
-
-    /// <summary>Waits for the earlier turns, and cancels each that asks the caller. A page answers only in its last message, so both would wait forever.</summary>
-    private async Task PassQuestionsAsync(CallerConversation conversation, StoredTurn queued, CancellationToken cancellationToken)
-    {
-        Guid? cancelled = null;
-        while (await RunningBeforeAsync(conversation, queued, cancellationToken) is { } earlier)
-        {
-            var (caller, id) = (conversation.Caller, $"{earlier.RunId}");
-            try
-            {
-                if (
-                    earlier.RunId != cancelled
-                    && await runs.StateAsync(caller, id, TimeSpan.Zero, cancellationToken) is { Questions.Count: > 0 }
-                )
-                {
-                    await runs.CancelAsync(caller, id, cancellationToken);
-                    cancelled = earlier.RunId;
-                }
-            }
-            catch (ToolRefusal refusal) when (refusal.Code is RefusalCode.NotFound or RefusalCode.Gone)
-            {
-                // With shared keys, the turn may be another caller's.
-            }
-
-            await Task.Delay(QueueInterval, time, cancellationToken);
-        }
-    }
-
-    /// <summary>Returns the running turn if it precedes this one. Only a completed turn proves that none does, because a queued one can be cancelled.</summary>
-    private async Task<StoredTurn?> RunningBeforeAsync(
-        CallerConversation conversation,
-        StoredTurn turn,
-        CancellationToken cancellationToken
-    )
-    {
-        const int Few = 5;
-        for (
-            var oldest = turn;
-            oldest.Status is not (TurnStatus.Running or TurnStatus.Completed)
-                && turn.Number - oldest.Number < ConversationRules.MaxOpenTurns;
-
-        )
-        {
-            var page = await conversations.TurnsAsync(conversation, oldest.Number, Few, cancellationToken);
-            if (page.LastOrDefault(one => one.Status is TurnStatus.Running or TurnStatus.Completed) is { } found)
-                return found.Status == TurnStatus.Running ? found : null;
-            if (page.Count == 0)
-                break;
-            oldest = page[0];
-        }
-
-        return null;
+        return new TurnResponse(token => stream.FollowAsync(conversation, runId, shown, queued, token), UiChunks.Error);
     }
 
     private async Task<CallerConversation> OpenAsync(HttpContext http, string? key)

@@ -11,8 +11,16 @@ internal abstract record TurnEvent
     /// <summary>The whole text as it now stands. It may be empty.</summary>
     public sealed record Replaced(string Text) : TurnEvent;
 
+    /// <summary>The reader has all text so far. Other parts of the turn may have changed.</summary>
+    /// <param name="TextOfChild">Returns what a child run has published, if the entry shows that.</param>
+    /// <param name="WaitsForStaff">Whether the turn waits for a question that the caller may not answer.</param>
+    public sealed record CaughtUp(Func<Guid, string> TextOfChild, bool WaitsForStaff) : TurnEvent;
+
     /// <summary>The turn waits for questions that the caller may answer. No event follows.</summary>
-    public sealed record Asked(IReadOnlyList<RunQuestion> Questions) : TurnEvent;
+    public sealed record Asked(IReadOnlyList<RunQuestion> Questions) : TurnEvent
+    {
+        public Func<Guid, string> TextOfChild { get; init; } = _ => "";
+    }
 
     /// <summary>No event follows.</summary>
     public sealed record Ended(RunOutcome Outcome) : TurnEvent;

@@ -18,24 +18,26 @@ internal sealed class TurnStream(ToolRuns toolRuns, ToolConversations conversati
     /// <param name="caller">The caller, who is known to have access to the turn.</param>
     /// <param name="tool">The agent's entry.</param>
     /// <param name="runId">The turn's run, which need not have been accepted.</param>
-    /// <param name="shown">The text that the reader already has.</param>
     /// <param name="cancellationToken">Stops following. The turn continues.</param>
     public async IAsyncEnumerable<TurnEvent> FollowAsync(
         Caller caller,
         ServedTool tool,
         Guid runId,
-        string shown,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        var (text, position, hasStarted) = (new TurnText(shown), 0L, false);
+        var (text, position, hasStarted) = (new TurnText(), 0L, false);
+        var (children, waitsForStaff) = (new Dictionary<Guid, TurnText>(), false);
         var (activeAt, readAt) = (time.GetTimestamp(), (long?)null);
         TurnEvent? last = null;
         while (true)
         {
             if (last is null && (readAt is null || time.GetElapsedTime(readAt.Value) >= StateInterval))
             {
-                last = await runs.Feeds.DuringOutagesAsync(() => LastEventAsync(caller, tool, runId, cancellationToken), cancellationToken);
+                (last, waitsForStaff) = await runs.Feeds.DuringOutagesAsync(
+                    () => LastEventAsync(caller, tool, runId, cancellationToken),
+                    cancellationToken
+                );
                 readAt = time.GetTimestamp();
             }
 
@@ -50,7 +52,12 @@ internal sealed class TurnStream(ToolRuns toolRuns, ToolConversations conversati
                     (position, activeAt) = (number, time.GetTimestamp());
                     if (happened.RunId == page.RunId)
                         text.Apply(happened);
-                    if (happened.Kind is FeedEventKind.Run or FeedEventKind.Question)
+                    else if (tool.Chat!.ChildText && happened.Text is not null)
+                        (children[happened.RunId] = children.GetValueOrDefault(happened.RunId) ?? new()).Apply(happened);
+                    if (
+                        happened.Kind is FeedEventKind.Run or FeedEventKind.Question
+                        || (waitsForStaff && happened.Kind == FeedEventKind.Step)
+                    )
                         readAt = null;
                     if (happened.Kind == FeedEventKind.Step && !hasStarted)
                     {
@@ -71,36 +78,54 @@ internal sealed class TurnStream(ToolRuns toolRuns, ToolConversations conversati
                 yield return change;
             if (last is not null)
             {
-                yield return last;
+                yield return last is TurnEvent.Asked asked
+                    ? asked with
+                    {
+                        TextOfChild = id => children.GetValueOrDefault(id)?.Whole ?? "",
+                    }
+                    : last;
                 yield break;
             }
 
+            yield return new TurnEvent.CaughtUp(id => children.GetValueOrDefault(id)?.Whole ?? "", waitsForStaff);
             await runs.Feeds.PauseIfIdleAsync(activeAt, cancellationToken);
         }
     }
 
-    /// <summary>Returns null while the turn neither has ended nor waits for the caller.</summary>
-    private async Task<TurnEvent?> LastEventAsync(Caller caller, ServedTool tool, Guid runId, CancellationToken cancellationToken)
+    /// <summary>Returns no event while the turn neither has ended nor waits for the caller.</summary>
+    private async Task<(TurnEvent? Last, bool WaitsForStaff)> LastEventAsync(
+        Caller caller,
+        ServedTool tool,
+        Guid runId,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
             var run = await toolRuns.StateAsync(caller, $"{runId}", TimeSpan.Zero, cancellationToken);
             if (run.Outcome is { } outcome)
-                return new TurnEvent.Ended(outcome);
-            return run.Questions.Count > 0 ? new TurnEvent.Asked(run.Questions) : null;
+                return (new TurnEvent.Ended(outcome), false);
+            return run is { Questions.Count: > 0, Status: RunInfo.Running }
+                ? (new TurnEvent.Asked(run.Questions), false)
+                : (null, run is { NeedsPerson: true, Status: RunInfo.Running });
         }
         catch (ToolRefusal refusal) when (refusal.Code is RefusalCode.NotFound or RefusalCode.Gone)
         {
-            // A turn outlives its run, a rejected one never had a run, and with shared keys the run may be another caller's.
-            if (await conversations.FindByRunAsync(caller, tool, runId, cancellationToken) is not var (conversation, turn))
-                return new TurnEvent.Ended(new RunOutcome("cancelled", null, "The conversation has been deleted."));
-            if (turn.EndedAt is null)
-                return null;
-            var status = JsonNamingPolicy.CamelCase.ConvertName($"{turn.Status}");
-            if (turn.Status != TurnStatus.Completed)
-                return new TurnEvent.Ended(new RunOutcome(status, null, $"The turn ended as {status}."));
-            await conversations.NoteReadAsync(conversation, cancellationToken);
-            return new TurnEvent.Ended(new RunOutcome(status, JsonElement.Parse(turn.Reply ?? "null"), null));
+            return (await EndWithoutRunAsync(caller, tool, runId, cancellationToken), false);
         }
+    }
+
+    private async Task<TurnEvent?> EndWithoutRunAsync(Caller caller, ServedTool tool, Guid runId, CancellationToken cancellationToken)
+    {
+        // A turn outlives its run, a rejected one never had a run, and with shared keys the run may be another caller's.
+        if (await conversations.FindByRunAsync(caller, tool, runId, cancellationToken) is not var (conversation, turn))
+            return new TurnEvent.Ended(new RunOutcome("cancelled", null, "The conversation has been deleted."));
+        if (turn.EndedAt is null)
+            return null;
+        var status = JsonNamingPolicy.CamelCase.ConvertName($"{turn.Status}");
+        if (turn.Status != TurnStatus.Completed)
+            return new TurnEvent.Ended(new RunOutcome(status, null, $"The turn ended as {status}."));
+        await conversations.NoteReadAsync(conversation.Caller, conversation.Tool, cancellationToken);
+        return new TurnEvent.Ended(new RunOutcome(status, JsonElement.Parse(turn.Reply ?? "null"), null));
     }
 }

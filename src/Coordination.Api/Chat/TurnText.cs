@@ -4,8 +4,7 @@ using Coordination.Workers;
 namespace Coordination.Api;
 
 /// <summary>The text of a turn, and how it differs from what the reader has. Pure.</summary>
-/// <param name="shown">The text that the reader has at the start.</param>
-internal sealed class TurnText(string shown)
+internal sealed class TurnText
 {
     /// <summary>The default name of <c>AgentContext.Publish</c>. Other texts, such as searches, are no part of the reply.</summary>
     private const string Name = "text";
@@ -13,10 +12,12 @@ internal sealed class TurnText(string shown)
     private readonly StringBuilder text = new();
 
     /// <summary>What the reader has, while it may differ from the beginning of <see cref="text"/>.</summary>
-    private string? uncompared = shown;
+    private string? uncompared;
     private int sent;
 
-    /// <summary>Takes an event of the turn's own run.</summary>
+    public string Whole => text.ToString();
+
+    /// <summary>Takes an event of the text's own run.</summary>
     public void Apply(FeedEvent happened)
     {
         if (happened is { Name: Name, Kind: FeedEventKind.Text })

@@ -138,8 +138,8 @@ internal sealed class ToolConversations(
         ClientOf(conversation).WatchAsync(after, CancellationToken.None);
 
     /// <summary>Records that the caller has read inputs and replies.</summary>
-    public Task NoteReadAsync(CallerConversation conversation, CancellationToken cancellationToken) =>
-        audit.WriteAsync(Entry(conversation.Caller, conversation.Tool, "payload.read", null), cancellationToken);
+    public Task NoteReadAsync(Caller caller, ServedTool tool, CancellationToken cancellationToken) =>
+        audit.WriteAsync(Entry(caller, tool, "payload.read", null), cancellationToken);
 
     private async Task<Guid> StoreAsync(
         CallerConversation conversation,
@@ -161,6 +161,8 @@ internal sealed class ToolConversations(
         var options = new SubmitOptions
         {
             Requester = caller.Requester,
+            Caller = caller.IdentityFor(conversation.Tool),
+            RequestBody = caller.PageBody,
             Labels = labels,
             HasDefaultLimits = true,
         };
@@ -236,7 +238,7 @@ internal sealed class ToolConversations(
         }
     }
 
-    private async Task<string> PrefixAsync(Caller caller, ServedTool tool, CancellationToken cancellationToken) =>
+    public async Task<string> PrefixAsync(Caller caller, ServedTool tool, CancellationToken cancellationToken) =>
         tool.SharedKeys ? "" : CallerKeys.PrefixOf(caller.Requester, await runReads.SecretAsync(cancellationToken));
 
     private Task<TurnAddress?> PlaceAsync(Sql condition, CancellationToken cancellationToken) =>
@@ -263,13 +265,13 @@ internal sealed class ToolConversations(
             conversation.Stored.Tenant
         );
 
-    private static string Checked(string? name, string what, int maxLength) =>
+    public static string Checked(string? name, string what, int maxLength) =>
         string.IsNullOrWhiteSpace(name) || Text.Bounded(name, maxLength) != name
             ? throw new ToolRefusal(RefusalCode.InvalidRequest, $"{what} must have 1 to {maxLength} characters, and no control characters.")
             : name;
 
     // A key may be personal data, which the audit log could not erase.
-    private static AuditEntry Entry(Caller caller, ServedTool tool, string kind, Guid? runId) =>
+    public static AuditEntry Entry(Caller caller, ServedTool tool, string kind, Guid? runId) =>
         new(caller.Viewer, kind, $"conversation with {tool.Name}", runId, "done", Detail: $"requester {caller.Requester}");
 
     private sealed record TurnAddress(ConversationKey In, int Number, Guid RunId);

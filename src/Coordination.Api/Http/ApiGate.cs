@@ -97,6 +97,7 @@ internal sealed class ApiGate(CoordinationApiOptions options, MonitorOptions mon
         var tenantsOf = options.TenantsOf ?? monitor.TenantsOf ?? (_ => [Envelope.DefaultTenant]);
         return CallerRules.Of(http, CallerRules.ViewerOf(user, Caller.Http, monitor, options.RolesOf, tenantsOf), subject) with
         {
+            User = user,
             ExpiresAt = result?.Properties?.ExpiresUtc ?? ExpiryOf(user),
         };
     }

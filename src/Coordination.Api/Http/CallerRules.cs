@@ -45,7 +45,11 @@ internal static class CallerRules
             },
             RequesterOf(viewer.Via, subject),
             http.Request.Headers[Caller.TenantHeader].ToString() is { Length: > 0 } chosen ? chosen : null
-        );
+        )
+        {
+            Subject =
+                !string.IsNullOrWhiteSpace(subject) && Text.Bounded(subject, 200) == subject ? subject : RequesterOf(viewer.Via, subject),
+        };
 
     public static string? TenantFault(Caller caller) =>
         caller.Viewer.Tenants is { Count: 0 } ? "The token has no tenant."

@@ -19,6 +19,12 @@ public sealed class ServedAgentOptions
     /// <summary>Prefixes of the ids of the questions that a caller may answer in its own runs. An approver may answer all of an agent's questions.</summary>
     public IList<string> CallerAnswers { get; } = [];
 
+    /// <summary>The tools whose approvals a caller may answer in its own runs.</summary>
+    public IList<string> CallerApprovals { get; } = [];
+
+    /// <summary>The claims of a caller that the agent gets beside its subject.</summary>
+    public IList<string> Claims { get; } = [];
+
     /// <summary>The names of the policies whose ballots a caller may see and answer in its own runs. The caller then decides in place of an approver.</summary>
     public IList<string> CallerBallots { get; } = [];
 
@@ -36,6 +42,9 @@ public sealed class ServedAgentOptions
 
     /// <summary>Serves the AI SDK's UI stream and A2A. The JSON pointers name the user's text in the input and the reply in the output: <c>("/prompt", "/text")</c>.</summary>
     public (string Text, string Reply)? Chat { get; set; }
+
+    /// <summary>What a chat page may send and see besides text.</summary>
+    public ChatPageOptions ChatPage { get; } = new();
 
     /// <summary>The budget of each run or turn.</summary>
     public RunBudget? Budget { get; set; }
@@ -77,12 +86,14 @@ public sealed class ServedAgentOptions
                 contract = agent.Name,
                 role = Role is { } role ? MonitorRoles.NameOf(role) : ToolEntry.AnyCaller,
                 CallerAnswers,
+                CallerApprovals,
                 CallerBallots,
+                Claims,
                 Messages,
                 States,
                 Conversation,
                 SharedKeys,
-                chat = Chat is { } chat ? new { chat.Text, chat.Reply } : null,
+                chat = Chat is { } chat ? ChatPage.EntryOf(chat.Text, chat.Reply) : null,
                 webhook = Webhook is { } hook ? new { hook.Url, hook.SecretFile } : null,
                 Budget,
                 deadlineMs = (long?)Deadline?.TotalMilliseconds,

@@ -38,7 +38,7 @@ public static class CoordinationApiExtensions
         services.AddSingleton(all => new ToolCatalog(tools, all.GetRequiredService<Reads>()));
         services.AddSingleton(new WaitLimit(options.MaxWaitingRequests, options.MaxPerCaller));
         services.AddSingleton(new StreamLimit(options.MaxStreams, options.MaxPerCaller));
-        services.AddSingleton<ToolRuns>().AddSingleton<ToolConversations>().AddSingleton<ToolSchedules>();
+        services.AddSingleton<ToolRuns>().AddSingleton<ToolConversations>().AddSingleton<ToolSchedules>().AddSingleton<RequestKeys>();
         services.AddSingleton<RunRoutes>().AddSingleton<ConversationRoutes>().AddSingleton<ScheduleRoutes>().AddSingleton<ApiRoutes>();
         // The default mapping checks this too, but only after agents have started.
         services.AddOptions<CoordinationApiOptions>().Configure<ApiGate>((_, gate) => gate.ThrowIfOpen()).ValidateOnStart();

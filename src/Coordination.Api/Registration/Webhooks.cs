@@ -26,13 +26,12 @@ internal static class Webhooks
         async Task<IEnumerable<string>> QuestionsAsync(Guid id, CancellationToken cancellationToken) =>
             await reads.FindAsync(id, cancellationToken) is { EndedAt: null } run
                 ? (await reads.WithQuestionsAsync(run, withChildRuns: true, cancellationToken))
-                    .Questions.Where(question => EveryCallerSees(tool, question.Asked.QuestionId))
+                    .Questions.Where(question => EveryCallerSees(tool, question))
                     .Select(question => question.Key)
                 : [];
     }
 
     /// <summary>A run does not record its caller's roles, so only the role that the entry requires counts.</summary>
-    private static bool EveryCallerSees(ServedTool tool, string questionId) =>
-        tool.Role is MonitorRole.Approver or MonitorRole.Admin
-        || tool.CallerAnswers.Any(prefix => questionId.StartsWith(prefix, StringComparison.Ordinal));
+    private static bool EveryCallerSees(ServedTool tool, RunQuestion question) =>
+        tool.Role is MonitorRole.Approver or MonitorRole.Admin || tool.Opens(question.Asked.QuestionId, question.Open.Subject);
 }

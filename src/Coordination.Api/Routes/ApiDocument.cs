@@ -29,7 +29,7 @@ internal sealed class ApiDocument(IReadOnlyList<ApiRoute> routes)
         [Caller.KeyHeader] = (
             "header",
             "string",
-            "Makes the request safe to repeat: 1 to 200 characters. Without it, each request starts a run."
+            "Makes the request safe to repeat: 1 to 200 characters. Without the defaults 0.6, only a new run uses it."
         ),
         [Caller.TenantHeader] = ("header", "string", "Chooses one of the caller's tenants."),
     };
@@ -81,8 +81,8 @@ internal sealed class ApiDocument(IReadOnlyList<ApiRoute> routes)
     /// <summary>Copies a type's schema, and gives one member the schema of an agent.</summary>
     private JsonObject With(Type type, string member, string component, JsonElement? schema)
     {
-        var refers = false;
-        schemas[component] = SchemaCopy.Rebased(schema ?? default, Components + component, ref refers) ?? new JsonObject();
+        foreach (var (name, part) in SchemaComponents.Of(schema ?? default, component, Components))
+            schemas[name] = part;
         var copy = ObjectSchema(type);
         copy["properties"]![member] = Reference(Components + component);
         return copy;
@@ -91,7 +91,7 @@ internal sealed class ApiDocument(IReadOnlyList<ApiRoute> routes)
     private void Add(ApiRoute route, JsonNode? request, JsonNode? response)
     {
         var inPath = route.Path.Split('/').Where(segment => segment.StartsWith('{')).Select(segment => segment[1..^1]);
-        var names = inPath.Concat(route.Parameters).Append(Caller.TenantHeader);
+        var names = inPath.Concat(route.Parameters).Concat(route.Method == "GET" ? [] : [Caller.KeyHeader]).Append(Caller.TenantHeader);
         var operation = new JsonObject
         {
             ["operationId"] = route.Id,

@@ -1,5 +1,7 @@
 using System.ComponentModel;
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Workers;
@@ -30,7 +32,10 @@ internal sealed record ApiScheduleRequest(
 );
 
 internal sealed record ApiTurnRequest(
-    [property: Description("Identifies the message in its conversation, so that it is safe to repeat: 1 to 200 characters.")] string Id,
+    [property: Description(
+        "Identifies the message in its conversation, so that it is safe to repeat: 1 to 200 characters. Default: the Idempotency-Key."
+    )]
+        string? Id,
     [property: Description("An object that fits the agent's input schema. Default: {}.")] JsonElement? Input,
     [property: Description("Later turns keep them, and a conversation can have 7.")] Dictionary<string, string>? Labels
 );
@@ -87,7 +92,10 @@ internal static class ApiRequests
                     body.Text("zone"),
                     body.Word("overlap", ScheduleOverlap.Skip, Overlaps),
                     // The schedule checks the range, but a TimeSpan must hold the value first.
-                    body.OptionalNumber("catchUpMs") is { } catchUp ? (long)Math.Clamp(catchUp, 0, uint.MaxValue) : null,
+                    body.OptionalNumber("catchUpMs")
+                        is { } catchUp
+                        ? (long)Math.Clamp(catchUp, 0, uint.MaxValue)
+                        : null,
                     budget,
                     deadline,
                     calls,
@@ -97,10 +105,20 @@ internal static class ApiRequests
         );
 
     public static Task<ApiTurnRequest> TurnAsync(HttpRequest request) =>
-        ReadAsync(request, body => new ApiTurnRequest(body.RequiredText("id"), body.Json("input"), Labels(body)));
+        ReadAsync(
+            request,
+            body => new ApiTurnRequest(body.Text("id") ?? FurtherKey(request) ?? body.RequiredText("id"), body.Json("input"), Labels(body))
+        );
 
     public static Task<ApiMessageRequest> MessageAsync(HttpRequest request) =>
-        ReadAsync(request, body => new ApiMessageRequest(body.RequiredText("name"), body.Text("id"), body.Json("payload")));
+        ReadAsync(
+            request,
+            body => new ApiMessageRequest(
+                body.RequiredText("name"),
+                body.Text("id") ?? MessageIdOf(FurtherKey(request)),
+                body.Json("payload")
+            )
+        );
 
     public static Task<ApiAnswerRequest> AnswerAsync(HttpRequest request) =>
         ReadAsync(
@@ -141,6 +159,25 @@ internal static class ApiRequests
             [var key] => key,
             _ => null,
         };
+
+    /// <summary>Returns the key of a request that starts no run; null if it has none, or if the program's defaults ignore it.</summary>
+    public static string? FurtherKey(HttpRequest request) =>
+        request.Headers[Caller.KeyHeader] switch
+        {
+            [] => null,
+            _ when !ProgramDefaults.Of(request.HttpContext.RequestServices).HonorsIdempotencyKeys => null,
+            [{ Length: > 0 and <= ToolCall.MaxKeyLength } key] => key,
+            _ => throw new ToolRefusal(
+                RefusalCode.InvalidRequest,
+                $"{Caller.KeyHeader} must be a string of 1 to {ToolCall.MaxKeyLength} characters."
+            ),
+        };
+
+    /// <summary>A message's id is shorter than a key, and has fewer characters to choose from.</summary>
+    private static string? MessageIdOf(string? key) =>
+        key is null || (key.Length <= 100 && key.All(letter => letter is > ' ' and <= '~'))
+            ? key
+            : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)));
 
     public static TimeSpan Wait(HttpRequest request, ServedTool? tool = null) =>
         Number(request, "wait", 0, (int)ServedTool.LongestWait.TotalSeconds) is { } seconds

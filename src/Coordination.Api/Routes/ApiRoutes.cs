@@ -13,10 +13,19 @@ internal sealed record ApiRoute(string Method, string Path, string Id, string Su
     public Type? Response { get; init; }
     public IReadOnlyList<int> Statuses { get; init; } = [200];
     public bool IsStream { get; init; }
+
+    /// <summary>Answers a request whose <c>Idempotency-Key</c> has taken effect. Null if the route changes nothing, or uses the key itself.</summary>
+    public Func<HttpContext, Task<IResult>>? Repeat { get; init; }
 }
 
 /// <summary>The table of routes, from which both the endpoints and the OpenAPI document are made.</summary>
-internal sealed class ApiRoutes(ToolCatalog catalog, RunRoutes runs, ConversationRoutes conversations, ScheduleRoutes schedules)
+internal sealed class ApiRoutes(
+    ToolCatalog catalog,
+    RunRoutes runs,
+    ConversationRoutes conversations,
+    ScheduleRoutes schedules,
+    RequestKeys keys
+)
 {
     private const string Conversation = "/agents/{name}/conversations/{key}";
     private const string Schedule = "/agents/{name}/schedules/{key}";
@@ -33,7 +42,7 @@ internal sealed class ApiRoutes(ToolCatalog catalog, RunRoutes runs, Conversatio
                 runs.StartAsync
             )
             {
-                Parameters = ["wait", Caller.KeyHeader],
+                Parameters = ["wait"],
                 Request = typeof(ApiRunRequest),
                 Response = typeof(ApiRun),
                 Statuses = [200, 202],
@@ -44,7 +53,13 @@ internal sealed class ApiRoutes(ToolCatalog catalog, RunRoutes runs, Conversatio
                 Response = typeof(ApiRunList),
             },
             new("GET", "/runs/{id}", "getRun", "Returns a run.", runs.GetAsync) { Parameters = ["wait"], Response = typeof(ApiRun) },
-            new("GET", "/runs/{id}/state/{name}", "getState", "Returns a value that the run shows. The status is 204 if it has shown none.", runs.ShownAsync)
+            new(
+                "GET",
+                "/runs/{id}/state/{name}",
+                "getState",
+                "Returns a value that the run shows. The status is 204 if it has shown none.",
+                runs.ShownAsync
+            )
             {
                 Response = typeof(ApiShownValue),
                 Statuses = [200, 204],
@@ -58,6 +73,7 @@ internal sealed class ApiRoutes(ToolCatalog catalog, RunRoutes runs, Conversatio
             new("POST", "/runs/{id}/answers", "answerQuestion", "Answers a question of the run or of a child run.", runs.AnswerAsync)
             {
                 Request = typeof(ApiAnswerRequest),
+                Repeat = Accepted,
                 Statuses = [202],
             },
             new(
@@ -69,6 +85,7 @@ internal sealed class ApiRoutes(ToolCatalog catalog, RunRoutes runs, Conversatio
             )
             {
                 Request = typeof(ApiBallotAnswerRequest),
+                Repeat = NoContent,
                 Statuses = [204],
             },
             new("POST", "/runs/{id}/messages", "sendMessage", "Sends a message to the run.", runs.SendAsync)
@@ -79,6 +96,7 @@ internal sealed class ApiRoutes(ToolCatalog catalog, RunRoutes runs, Conversatio
             },
             new("POST", "/runs/{id}/cancel", "cancelRun", "Requests cancellation, unless the run has ended.", runs.CancelAsync)
             {
+                Repeat = Accepted,
                 Statuses = [202],
             },
             new(
@@ -112,26 +130,61 @@ internal sealed class ApiRoutes(ToolCatalog catalog, RunRoutes runs, Conversatio
                 conversations.DeleteAsync
             )
             {
+                Repeat = NoContent,
                 Statuses = [204],
             },
             new("PUT", Schedule, "putSchedule", "Adds or replaces a schedule. It needs the role operator.", schedules.PutAsync)
             {
                 Request = typeof(ApiScheduleRequest),
+                Repeat = schedules.GetAsync,
                 Response = typeof(ApiSchedule),
             },
             new("GET", Schedule, "getSchedule", "Returns a schedule.", schedules.GetAsync) { Response = typeof(ApiSchedule) },
-            new("DELETE", Schedule, "deleteSchedule", "Deletes a schedule. Its runs continue.", schedules.DeleteAsync) { Statuses = [204] },
+            new("DELETE", Schedule, "deleteSchedule", "Deletes a schedule. Its runs continue.", schedules.DeleteAsync)
+            {
+                Repeat = NoContent,
+                Statuses = [204],
+            },
         ];
 
     public void Map(RouteGroupBuilder api)
     {
         foreach (var route in All)
-            api.MapMethods(route.Path, [route.Method], (HttpRequest request) => route.Handle(request.HttpContext));
+            api.MapMethods(route.Path, [route.Method], (HttpRequest request) => HandleAsync(route, request.HttpContext));
         api.MapGet(DocumentPath, (HttpRequest request) => DescribeAsync(request.HttpContext));
         // The gate answers preflight requests, which have no credentials. Other paths below the prefix may be the application's.
         foreach (var path in (string[])["/agents/{**rest}", "/runs/{**rest}", DocumentPath])
             api.Map(path, NoRoute).WithOrder(int.MaxValue - 1).AllowAnonymous();
     }
+
+    /// <summary>Each of these changes may be made twice at once, except for an answer, which therefore commits the key itself.</summary>
+    private async Task<IResult> HandleAsync(ApiRoute route, HttpContext http)
+    {
+        if (route.Repeat is null || ApiRequests.FurtherKey(http.Request) is not { } given)
+            return await route.Handle(http);
+        var content = route.Request is null ? "" : InputIdentity.Of(await RequestBody.ReadAsync(http.Request));
+        var key = await keys.OfAsync(Caller.Of(http), $"{route.Method} {http.Request.Path}", given, content, http.RequestAborted);
+        if (await keys.IsRepeatAsync(key, http.RequestAborted))
+            return await route.Repeat(http);
+        http.Features.Set(key);
+        try
+        {
+            var result = await route.Handle(http);
+            await keys.RememberAsync(key);
+            return result;
+        }
+        catch (ToolRefusal refusal) when (refusal.Code == RefusalCode.QuestionClosed)
+        {
+            // A concurrent repeat may have answered.
+            if (await keys.IsRepeatAsync(key, http.RequestAborted))
+                return await route.Repeat(http);
+            throw;
+        }
+    }
+
+    private static Task<IResult> Accepted(HttpContext http) => Task.FromResult(Results.Accepted());
+
+    private static Task<IResult> NoContent(HttpContext http) => Task.FromResult(Results.NoContent());
 
     private static IResult NoRoute(HttpRequest request) =>
         ApiProblem.ResultOf(request.HttpContext, new ToolRefusal(RefusalCode.NotFound, "There is no route with this method and path."));

@@ -29,7 +29,7 @@ internal sealed class ConversationRoutes(
         {
             var state = await runs.StateAsync(conversation.Caller, $"{turn.RunId}", wait - time.GetElapsedTime(started), token);
             run = await runRoutes.ViewAsync(http, state);
-            turn = await conversations.FindByMessageAsync(conversation, body.Id, token) ?? turn;
+            turn = await conversations.FindByMessageAsync(conversation, turn.MessageId, token) ?? turn;
         }
         catch (Exception error) when (error is ToolRefusal { Code: RefusalCode.NotFound } || Outage.Is(error))
         {
@@ -48,7 +48,7 @@ internal sealed class ConversationRoutes(
         );
         var turns = await conversations.TurnsAsync(conversation, before, limit ?? DefaultPage, http.RequestAborted);
         if (turns.Count > 0)
-            await conversations.NoteReadAsync(conversation, http.RequestAborted);
+            await conversations.NoteReadAsync(conversation.Caller, conversation.Tool, http.RequestAborted);
         return Results.Json(new ApiTurnList([.. turns.Select(turn => ApiTurn.Of(turn, run: null))]), ApiJson.Options);
     }
 
@@ -80,7 +80,8 @@ internal sealed class ConversationRoutes(
 
     /// <summary>With shared keys, the turn may be another caller's.</summary>
     private async Task<bool> MayAnswerAsync(Caller caller, FeedEvent question, CancellationToken cancellationToken) =>
-        await reads.FindRootAsync(question.RunId, cancellationToken) is { } turn && runs.MayAnswer(caller, turn, question.QuestionId);
+        await reads.FindRootAsync(question.RunId, cancellationToken) is { } turn
+        && await runs.MayAnswerAsync(caller, turn, question.QuestionId, cancellationToken);
 
     private Task<CallerConversation> OpenAsync(HttpContext http) =>
         conversations.OpenAsync(

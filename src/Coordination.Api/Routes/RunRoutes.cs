@@ -70,7 +70,7 @@ internal sealed class RunRoutes(ToolCatalog catalog, ToolRuns runs, ToolSchedule
                     _ => new FeedStream(token =>
                         CustomerEvents.OfAsync(
                             client.WatchAsync(run.Id, after, token),
-                            question => Task.FromResult(runs.MayAnswer(caller, run, question.QuestionId)),
+                            question => runs.MayAnswerAsync(caller, run, question.QuestionId, token),
                             token
                         )
                     ),
@@ -84,7 +84,14 @@ internal sealed class RunRoutes(ToolCatalog catalog, ToolRuns runs, ToolSchedule
         var run = await runs.OwnAsync(caller, IdOf(http), http.RequestAborted);
         var body = await ApiRequests.AnswerAsync(http.Request);
         await runs.RequireAnswerableAsync(caller, run, body.QuestionId, http.RequestAborted);
-        return await runs.AnswerAsync(caller, IdOf(http), question => IsMeant(question) ? body.Answer : null, http.RequestAborted) > 0
+        return
+            await runs.AnswerAsync(
+                caller,
+                IdOf(http),
+                question => IsMeant(question) ? body.Answer : null,
+                http.RequestAborted,
+                http.Features.Get<RequestKey>()
+            ) > 0
             ? Results.Accepted()
             : throw new ToolRefusal(
                 RefusalCode.QuestionClosed,

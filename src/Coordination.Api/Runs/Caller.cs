@@ -1,5 +1,7 @@
 using System.Security.Claims;
+using System.Text.Json;
 using Coordination.Contracts;
+using Coordination.Contracts.V1;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -20,6 +22,15 @@ internal sealed record Caller(Viewer Viewer, string Requester, string? ChosenTen
 
     /// <summary>When the caller's token or session expires, if that is known.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
+
+    /// <summary>The authenticated subject, or its hash if it does not fit a run.</summary>
+    public string Subject { get; init; } = Requester;
+
+    /// <summary>Null if nothing authenticates callers.</summary>
+    public ClaimsPrincipal? User { get; init; }
+
+    /// <summary>The further members of a chat page's request.</summary>
+    public JsonElement? PageBody { get; init; }
 
     public bool IsMcp => Viewer.Via == Mcp;
 
@@ -50,6 +61,16 @@ internal sealed record Caller(Viewer Viewer, string Requester, string? ChosenTen
             RefusalCode.InvalidRequest,
             $"Your token has several tenants. Name one in the HTTP header {TenantHeader}."
         );
+
+    /// <summary>Returns the caller as an entry's agent sees it.</summary>
+    public RunCaller IdentityFor(ServedTool tool)
+    {
+        var claims = (User?.Claims ?? [])
+            .Where(claim => tool.Claims.Contains(claim.Type, StringComparer.Ordinal))
+            .GroupBy(claim => claim.Type, claim => claim.Value, StringComparer.Ordinal)
+            .ToDictionary(values => values.Key, IReadOnlyList<string> (values) => [.. values], StringComparer.Ordinal);
+        return new RunCaller { Subject = Subject, Claims = claims.Count > 0 ? claims : null };
+    }
 
     public bool Owns(string requester, string tenant) => requester == Requester && Viewer.Tenants?.Contains(tenant) != false;
 }

@@ -10,25 +10,25 @@ internal abstract class RequestLimit(int total, int perCaller)
     /// <summary>The bound that a caller meets first.</summary>
     public int Max => Math.Min(total, perCaller);
 
-    /// <summary>Returns a slot to dispose, or null at a bound.</summary>
-    public IDisposable? TryTake(Caller caller)
+    /// <summary>Returns a slot to dispose, or null at a bound. The slot counts as often as its weight says.</summary>
+    public IDisposable? TryTake(Caller caller, int weight = 1)
     {
         lock (gate)
         {
             var own = byCaller.GetValueOrDefault(caller.Requester);
-            if (open >= total || own >= perCaller)
+            if (open + weight > total || own + weight > perCaller)
                 return null;
-            (open, byCaller[caller.Requester]) = (open + 1, own + 1);
-            return new Slot(() => Release(caller.Requester));
+            (open, byCaller[caller.Requester]) = (open + weight, own + weight);
+            return new Slot(() => Release(caller.Requester, weight));
         }
     }
 
-    private void Release(string requester)
+    private void Release(string requester, int weight)
     {
         lock (gate)
         {
-            open--;
-            if (--byCaller[requester] == 0)
+            open -= weight;
+            if ((byCaller[requester] -= weight) == 0)
                 byCaller.Remove(requester);
         }
     }
@@ -43,3 +43,6 @@ internal abstract class RequestLimit(int total, int perCaller)
 
 /// <summary>Bounds the requests that wait for a run.</summary>
 internal sealed class WaitLimit(int total, int perCaller) : RequestLimit(total, perCaller);
+
+/// <summary>Bounds the bytes of the bodies that are being received.</summary>
+internal sealed class UploadLimit() : RequestLimit(total: 64 * 1024 * 1024, perCaller: 16 * 1024 * 1024);

@@ -11,6 +11,9 @@ internal sealed record ToolRequest(string? Key, JsonElement Input)
     public DateTimeOffset? StartAt { get; init; }
     public RequestedLimits Limits { get; init; } = RequestedLimits.None;
 
+    /// <summary>Who sends it. That is no part of what a repeated request must match.</summary>
+    public Contracts.V1.RunCaller? Identity { get; init; }
+
     /// <summary>In MCP, the key is one of the arguments. An agent whose input has such a member gets this value.</summary>
     public JsonElement? InputWithKey { get; init; }
 

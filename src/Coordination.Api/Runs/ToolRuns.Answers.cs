@@ -12,15 +12,24 @@ internal sealed partial class ToolRuns
 
     private readonly AnswerClaims claims = new(units);
 
-    /// <summary>Whether the caller may answer a question with this id, in the run or in one of its descendants.</summary>
-    public bool MayAnswer(Caller caller, ToolRun run, string? questionId) =>
+    /// <summary>Whether the caller may answer a question with this id, in the run or in one of its descendants. An approval must be open, to show its tool.</summary>
+    public async Task<bool> MayAnswerAsync(Caller caller, ToolRun run, string? questionId, CancellationToken cancellationToken) =>
         questionId is not null
-        && IsOwn(caller, run)
-        && !ToolRunReads.IsSafeguard(questionId)
         && (
-            caller.Viewer.Is(MonitorRole.Approver)
-            || EntryOf(caller, run)?.CallerAnswers.Any(prefix => questionId.StartsWith(prefix, StringComparison.Ordinal)) is true
+            MayAnswer(caller, run, questionId, subject: null)
+            || (
+                DependsOnTool(caller, run, questionId)
+                && (await WithQuestionsAsync(caller, run, cancellationToken)).Questions.Any(open => open.Asked.QuestionId == questionId)
+            )
         );
+
+    private bool MayAnswer(Caller caller, ToolRun run, string questionId, JsonElement? subject) =>
+        IsOwn(caller, run)
+        && !ToolRunReads.IsSafeguard(questionId)
+        && (caller.Viewer.Is(MonitorRole.Approver) || EntryOf(caller, run)?.Opens(questionId, subject) is true);
+
+    private bool DependsOnTool(Caller caller, ToolRun run, string questionId) =>
+        ServedTool.IsApproval(questionId) && EntryOf(caller, run)?.CallerApprovals.Count > 0;
 
     /// <summary>Adds the open questions. Over HTTP, these are those that the caller may answer, including those of child runs.</summary>
     public async Task<ToolRun> WithQuestionsAsync(Caller caller, ToolRun run, CancellationToken cancellationToken)
@@ -30,17 +39,28 @@ internal sealed partial class ToolRuns
             ? asking
             : asking with
             {
-                Questions = [.. asking.Questions.Where(question => MayAnswer(caller, run, question.Asked.QuestionId))],
+                Questions =
+                [
+                    .. asking.Questions.Where(question => MayAnswer(caller, run, question.Asked.QuestionId, question.Open.Subject)),
+                ],
             };
     }
 
     /// <summary>Answers each open question for which <paramref name="answerTo"/> returns a value. An invalid answer refuses them all.</summary>
+    /// <param name="caller">Who answers.</param>
+    /// <param name="id">The run.</param>
+    /// <param name="answerTo">Returns null for a question that stays open.</param>
+    /// <param name="cancellationToken">Stops waiting for the database.</param>
+    /// <param name="key">Is committed with the first answer, and keeps any other from counting.</param>
+    /// <param name="textLength">How much of a turn's text precedes the questions on its page.</param>
     /// <returns>How many of the answers were the first to their question.</returns>
     public async Task<int> AnswerAsync(
         Caller caller,
         string? id,
         Func<RunQuestion, JsonElement?> answerTo,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        RequestKey? key = null,
+        int textLength = 0
     )
     {
         var run = await WithQuestionsAsync(caller, await OwnAsync(caller, id, cancellationToken), cancellationToken);
@@ -51,7 +71,7 @@ internal sealed partial class ToolRuns
                 continue;
             var target = $"question {question.Asked.QuestionId} of step {question.StepId}, run {question.RunId}";
             var entry = new AuditEntry(caller.Viewer, OperationKind.RunAnswer, target, question.RunId, "done");
-            if (!MayAnswer(caller, run, question.Asked.QuestionId))
+            if (!MayAnswer(caller, run, question.Asked.QuestionId, question.Open.Subject))
                 await RequireAsync(caller, MonitorRole.Approver, entry, cancellationToken);
             if (Mismatch(question, answer) is { } mismatch)
             {
@@ -74,6 +94,10 @@ internal sealed partial class ToolRuns
             {
                 await using var work = units.Create();
                 claims.Take(work, question.Asked.Subject, caller.Viewer);
+                if (key is not null)
+                    work.Execute(key.Insertion.For(units.Dialect) with { MustAffect = AnswerClaims.Taken });
+                if (EntryOf(caller, run)?.Chat is not null)
+                    work.Execute(TurnAnswer.Of(question, answer, textLength).AppendTo(run.Id));
                 runs.Answer(work, question.RunId, run.Tenant, question.StepId, question.Asked.QuestionId, answer, caller.Viewer.Name);
                 work.Execute(audit.Line(entry));
                 await work.CommitAsync(cancellationToken);
@@ -95,7 +119,7 @@ internal sealed partial class ToolRuns
     /// <summary>Refuses a question id that the caller may not answer, whether or not it is open, and records the attempt.</summary>
     public async Task RequireAnswerableAsync(Caller caller, ToolRun run, string questionId, CancellationToken cancellationToken)
     {
-        if (!MayAnswer(caller, run, questionId))
+        if (!MayAnswer(caller, run, questionId, subject: null) && !DependsOnTool(caller, run, questionId))
             throw await ForbiddenAsync(
                 caller,
                 run,

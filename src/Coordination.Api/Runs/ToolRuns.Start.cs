@@ -63,7 +63,10 @@ internal sealed partial class ToolRuns
                     caller,
                     call,
                     caller.IsMcp ? plan : plan with { Name = tool.Name },
-                    request,
+                    request with
+                    {
+                        Identity = caller.IdentityFor(tool),
+                    },
                     entry,
                     cancellationToken
                 );
@@ -105,6 +108,7 @@ internal sealed partial class ToolRuns
         {
             RunId = call.RunId,
             Requester = caller.Requester,
+            Caller = request.Identity,
             Tenant = call.Tenant,
             BusinessScope = call.Scope,
             Labels = request.Labels,

@@ -51,14 +51,29 @@ internal sealed partial class ToolRuns(
         }
     }
 
-    /// <summary>Requests cancellation, unless the run has ended.</summary>
-    public async Task CancelAsync(Caller caller, string? id, CancellationToken cancellationToken)
+    /// <summary>Counts a request that waits without a limit. Dispose the result at its end.</summary>
+    public IDisposable TakeWaitSlot(Caller caller) =>
+        waits.TryTake(caller)
+        ?? throw new ToolRefusal(RefusalCode.Busy, $"The server is busy with {waits.Max} waiting calls. Try again later.");
+
+    /// <summary>As <see cref="StateAsync"/>, for a request that has its slot. It also returns whether the server is shutting down.</summary>
+    public async Task<(ToolRun Run, bool IsStopping)> StateWithSlotAsync(
+        Caller caller,
+        string id,
+        TimeSpan wait,
+        CancellationToken cancellationToken
+    ) => (await WaitAsync(caller, await OwnAsync(caller, id, cancellationToken), wait, cancellationToken), IsStopping);
+
+    /// <summary>Requests cancellation, unless the run has ended. The history of its conversation keeps the message of a turn that is interrupted.</summary>
+    public async Task CancelAsync(Caller caller, string? id, CancellationToken cancellationToken, bool interrupts = false)
     {
         var run = await OwnAsync(caller, id, cancellationToken);
         if (run.EndedAt is not null)
             return;
         await using var work = units.Create();
-        runs.Cancel(work, run.Id, run.Tenant, caller.Viewer.Name, note: null, force: false);
+        if (interrupts)
+            work.Execute($"UPDATE coordination.conversation_turn SET interrupted = TRUE WHERE run_id = {run.Id} AND ended_at IS NULL");
+        runs.Cancel(work, run.Id, run.Tenant, caller.Viewer.Name, interrupts ? ConversationRules.InterruptionNote : null, force: false);
         work.Execute(audit.Line(new AuditEntry(caller.Viewer, OperationKind.RunCancel, $"run {run.Id}", run.Id, "done")));
         await work.CommitAsync(cancellationToken);
     }

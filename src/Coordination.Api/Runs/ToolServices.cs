@@ -14,6 +14,7 @@ internal static class ToolServices
         services.TryAddSingleton<MonitorOptions>();
         services.TryAddSingleton<Reads>();
         services.TryAddSingleton<ToolRunReads>();
+        services.TryAddSingleton<UploadLimit>();
         return services;
     }
 }

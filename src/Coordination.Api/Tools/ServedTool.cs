@@ -22,6 +22,12 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
     /// <summary>Prefixes of the ids of the questions that a caller may answer without the role <c>approver</c>.</summary>
     public IReadOnlyList<string> CallerAnswers { get; init; } = [];
 
+    /// <summary>The tools whose approvals a caller may answer without the role <c>approver</c>.</summary>
+    public IReadOnlyList<string> CallerApprovals { get; init; } = [];
+
+    /// <summary>The claims of a caller that its runs get.</summary>
+    public IReadOnlyList<string> Claims { get; init; } = [];
+
     /// <summary>The names of the policies whose ballots a caller may see and answer when they go to people.</summary>
     public IReadOnlyList<string> CallerBallots { get; init; } = [];
 
@@ -41,7 +47,7 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
     public bool SharedKeys { get; init; }
 
     /// <summary>Null unless the chat protocols are served.</summary>
-    public ChatPointers? Chat { get; init; }
+    public ChatEntry? Chat { get; init; }
 
     /// <summary>Where the questions and ends of its runs over HTTP are reported.</summary>
     public NoticeReceiver? Webhook { get; init; }
@@ -54,6 +60,13 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
     public IReadOnlyList<ArgumentBinding> Bindings { get; init; } = [];
 
     public bool Admits(Viewer viewer) => Role is not { } role || viewer.Is(role);
+
+    /// <summary>Whether every caller may answer a question. The subject of an approval names its tool.</summary>
+    public bool Opens(string questionId, JsonElement? subject) =>
+        CallerAnswers.Any(prefix => questionId.StartsWith(prefix, StringComparison.Ordinal))
+        || (IsApproval(questionId) && CallerApprovals.Contains(subject?.At("tool").AsString(), StringComparer.Ordinal));
+
+    public static bool IsApproval(string questionId) => questionId.StartsWith("approval:", StringComparison.Ordinal);
 
     public bool Shows(string state) => States.Any(name => name == state || name == AllStates);
 
@@ -104,9 +117,6 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
         return JsonSerializer.SerializeToElement(members, ToolJson.Options);
     }
 }
-
-/// <summary>JSON pointers to the user's text in an agent's input, and to the reply in its output.</summary>
-internal sealed record ChatPointers(string Text, string Reply);
 
 /// <summary>Sets a member of a step's input to the argument at a JSON pointer.</summary>
 internal sealed record ArgumentBinding(string Step, string Member, string Pointer);

@@ -22,7 +22,9 @@ internal static class ToolEntry
         .. EntryPlan.PlanMembers,
         "waitMs",
         "callerAnswers",
+        "callerApprovals",
         "callerBallots",
+        "claims",
         "messages",
         "states",
         "conversation",
@@ -81,7 +83,7 @@ internal static class ToolEntry
 
     private static ServedTool WithHttpMembers(ServedTool tool, StrictObject entry)
     {
-        var chat = entry.OptionalObject("chat", "the pointers of a chat", ["text", "reply"]);
+        var chat = ChatEntry.Read(entry);
         tool = tool with
         {
             CallerAnswers = entry.Texts("callerAnswers"),
@@ -90,7 +92,9 @@ internal static class ToolEntry
             States = entry.Texts("states"),
             IsConversation = entry.Flag("conversation") || chat is not null,
             SharedKeys = entry.Flag("sharedKeys"),
-            Chat = chat is null ? null : new ChatPointers(chat.RequiredText("text"), chat.RequiredText("reply")),
+            Chat = chat,
+            CallerApprovals = entry.Texts("callerApprovals"),
+            Claims = entry.Texts("claims"),
             Webhook = WebhookEntry.Read(entry),
         };
         if (tool.Messages.Any(name => !IsName(name) || name.Any(char.IsAsciiLetterUpper)))
@@ -103,10 +107,6 @@ internal static class ToolEntry
             entry.Fault(chat is null ? "conversation" : "chat", "applies only to agentType");
         if (tool is { SharedKeys: true, IsConversation: false })
             entry.Fault("sharedKeys", "applies only to a conversation");
-        if (tool.Chat is { } pointers && (pointers.Text.Length == 0 || JsonPointer.Fault(pointers.Text) is not null))
-            entry.Fault("chat.text", "must be a JSON pointer to a member of the input, such as \"/prompt\"");
-        if (tool.Chat is not null && JsonPointer.Fault(tool.Chat.Reply) is not null)
-            entry.Fault("chat.reply", "must be a JSON pointer into the output, such as \"/text\"");
         return tool;
     }
 

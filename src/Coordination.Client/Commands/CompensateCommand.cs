@@ -32,5 +32,6 @@ internal sealed record CompensateCommand : StepCommand
             Priority = message.Priority,
             FairnessKey = message.FairnessKey,
             RootRunId = message.RootRunId,
+            RunRequest = message.Request,
         };
 }

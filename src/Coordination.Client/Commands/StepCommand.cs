@@ -31,6 +31,9 @@ internal abstract record StepCommand
     /// <inheritdoc cref="ExecuteStep.RootRunId"/>
     public Guid? RootRunId { get; init; }
 
+    /// <inheritdoc cref="ExecuteStep.Request"/>
+    public RunRequest? RunRequest { get; init; }
+
     /// <inheritdoc cref="ExecuteStep.OmittedInput"/>
     public System.Text.Json.JsonElement? OmittedInput { get; init; }
 

@@ -28,6 +28,7 @@ internal sealed record StoredCommand
     public string? Priority { get; init; }
     public string? FairnessKey { get; init; }
     public Guid? RootRunId { get; init; }
+    public RunRequest? Request { get; init; }
     public JsonElement? OmittedInput { get; init; }
     public int? RequestedAfterAttempt { get; init; }
 
@@ -73,6 +74,7 @@ internal sealed record StoredCommand
             Priority = command.Priority,
             FairnessKey = command.FairnessKey,
             RootRunId = command.RootRunId,
+            Request = command.RunRequest,
             OmittedInput = command.OmittedInput,
         };
         return command switch
@@ -106,6 +108,7 @@ internal sealed record StoredCommand
             Priority = Priority,
             FairnessKey = FairnessKey,
             RootRunId = RootRunId,
+            RunRequest = Request,
             OmittedInput = OmittedInput,
         };
 

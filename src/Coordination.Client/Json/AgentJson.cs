@@ -64,6 +64,18 @@ internal static class AgentJson
     {
         try
         {
+            return Deserialize(json, type, options);
+        }
+        catch (JsonException) when (PlainIntegers.Of(json) is { } plain)
+        {
+            return Deserialize(plain, type, options);
+        }
+    }
+
+    private static object? Deserialize(JsonElement json, Type type, JsonSerializerOptions options)
+    {
+        try
+        {
             return json.Deserialize(type, Whole.GetOrAdd(options, given => StackOrder.KeptBy(given, given.TypeInfoResolver!)));
         }
         catch (Exception error) when (error is NotSupportedException or InvalidOperationException)

@@ -11,6 +11,10 @@ internal sealed record RunRecording(Guid RunId, string Tenant, string Name, stri
 {
     /// <summary>Null for a run without a parent.</summary>
     public Guid? RootRunId { get; init; }
+
+    /// <summary>The <see cref="StoredRequest"/>; null for a run without one.</summary>
+    [System.Text.Json.Serialization.JsonIgnore(Condition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingNull)]
+    public string? Request { get; init; }
 }
 
 /// <summary>One step of a <see cref="RunRecording"/>.</summary>

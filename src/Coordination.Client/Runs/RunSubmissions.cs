@@ -182,11 +182,21 @@ internal sealed partial class RunSubmissions(
             : options?.RunId ?? CurrentStep.NewId();
         Tenants.Add(runId, tenant);
         var parent = options?.Detached != true && step?.Cause.Tenant == tenant ? step : null;
+        var request = StoredRequest.Of(options?.Caller, options?.RequestBody);
+        if (request is not null && (parent is not null || !StoredRequest.Fits(request)))
+        {
+            throw new ArgumentException(
+                parent is null ? StoredRequest.TooLarge : "A child run has the caller of its parent. Remove Caller, or set Detached.",
+                nameof(options)
+            );
+        }
+
         var submission = LightSubmission.Of(
             new SubmitRun
             {
                 RunId = runId,
                 Plan = plan,
+                Request = request,
                 Requester = options?.Requester ?? ThisProgram,
                 BusinessScope = options?.BusinessScope,
                 Priority = options?.Priority is { } priority ? EnumNames.Of(priority) : null,

@@ -18,7 +18,7 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
     {
         var again = IdOf(runId);
         var found = await units.QueryAsync(
-            $"SELECT tenant, requester, business_scope, plan, watched_by, priority, fairness_key FROM coordination.run WHERE run_id = {runId}",
+            $"SELECT tenant, requester, business_scope, plan, watched_by, priority, fairness_key, request FROM coordination.run WHERE run_id = {runId}",
             row =>
                 (
                     Tenant: row.Text("tenant"),
@@ -27,7 +27,8 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
                     Plan: row.Text("plan"),
                     Watchers: row.TextOrNull("watched_by") ?? "",
                     Priority: row.TextOrNull("priority"),
-                    FairnessKey: row.TextOrNull("fairness_key")
+                    FairnessKey: row.TextOrNull("fairness_key"),
+                    Request: row.TextOrNull("request")
                 ),
             cancellationToken
         );
@@ -47,6 +48,7 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
                 BusinessScope = run.Scope,
                 Priority = run.Priority,
                 FairnessKey = run.FairnessKey,
+                Request = StoredRequest.Read(run.Request),
             }
         );
         if (TurnContract.IsIn(submission.Message.Plan))

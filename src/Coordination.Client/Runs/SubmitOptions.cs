@@ -23,6 +23,12 @@ public sealed record SubmitOptions
     /// <summary>The requester's name, 1 to 200 characters. Null means the name of this program.</summary>
     public string? Requester { get; init; }
 
+    /// <summary>
+    /// The user whom this program has authenticated. The run's agents and those of its child runs find it in their context. A child run cannot
+    /// have a caller of its own, and a repeated submission keeps the first.
+    /// </summary>
+    public RunCaller? Caller { get; init; }
+
     /// <summary>What the run is about, for example <c>ticket/4711</c>: one unfinished run per requester and scope.</summary>
     public string? BusinessScope { get; init; }
 
@@ -61,6 +67,9 @@ public sealed record SubmitOptions
     /// values than those named last replace its limits and its mode, and what it has spent still counts.
     /// </summary>
     public RunBudget? ConversationBudget { get; init; }
+
+    /// <inheritdoc cref="RunRequest.Body"/>
+    internal System.Text.Json.JsonElement? RequestBody { get; init; }
 
     /// <inheritdoc cref="AdmissionRequest.HasDefaultLimits"/>
     internal bool HasDefaultLimits { get; init; }

@@ -47,6 +47,9 @@ public sealed record SubmitRun : IRunMessage
     /// characters, without control characters or double quotes. Since 1.7.
     /// </summary>
     public IReadOnlyList<string>? Labels { get; init; }
+
+    /// <summary>The caller's identity. A repeated submission keeps the first one. Since 1.8.</summary>
+    public RunRequest? Request { get; init; }
 }
 
 /// <summary>Identifies the step that started a child run.</summary>

@@ -34,6 +34,7 @@ internal static class RunRules
         Origin(message.Origin, findings);
         Scheduling(message.Priority, message.FairnessKey, findings);
         LabelRules.Check(message.Labels ?? [], findings);
+        RequestRules.Check(message.Request, findings);
         PlanRules.Check("plan", message.Plan, findings);
     }
 

@@ -54,6 +54,9 @@ public sealed record ExecuteStep : IStepMessage
 
     /// <summary>The step's <see cref="PlanStep.OmittedInput"/>. Since 1.6.</summary>
     public JsonElement? OmittedInput { get; init; }
+
+    /// <summary>The run's <see cref="SubmitRun.Request"/>. Since 1.6.</summary>
+    public RunRequest? Request { get; init; }
 }
 
 /// <summary>A shared record as it was when its lock was granted.</summary>
@@ -332,6 +335,9 @@ public sealed record CompensateStep : IStepMessage
 
     /// <summary>The step's <see cref="PlanStep.OmittedInput"/>, unless the compensation has an input of its own. Since 1.4.</summary>
     public JsonElement? OmittedInput { get; init; }
+
+    /// <summary>The run's <see cref="SubmitRun.Request"/>. Since 1.4.</summary>
+    public RunRequest? Request { get; init; }
 
     /// <summary>
     /// The last attempt before an operator requested this compensation again. The worker repeats the calls that had failed by then, with their idempotency

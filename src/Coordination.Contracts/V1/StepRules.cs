@@ -38,6 +38,7 @@ internal static class StepRules
         Locked(message.FencingToken, message.Records, findings);
         RunRules.Scheduling(message.Priority, message.FairnessKey, findings);
         Root(message.RootRunId, findings);
+        RequestRules.Check(message.Request, findings);
     }
 
     public static void Check(StepProgress message, Findings findings)
@@ -228,6 +229,7 @@ internal static class StepRules
         RunRules.Scheduling(message.Priority, message.FairnessKey, findings);
         ExecutedAs(message.Contract, findings);
         Root(message.RootRunId, findings);
+        RequestRules.Check(message.Request, findings);
     }
 
     private static void Root(Guid? rootRunId, Findings findings)

@@ -42,6 +42,8 @@ internal static class HostEndpoints
         var app = service.Build(builder);
         if (settings.Monitor.Enabled)
             app.MapMonitor(settings.Monitor);
+        else
+            app.TrustProxy(settings.Monitor);
         if (settings.Mcp is not null)
             app.MapCoordinationMcpServer();
         if (settings.Api is not null)

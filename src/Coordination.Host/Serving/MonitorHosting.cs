@@ -44,7 +44,8 @@ internal static class MonitorHosting
             AddSignIn(builder.Services, settings, provider);
     }
 
-    public static void MapMonitor(this WebApplication app, MonitorSettings settings)
+    /// <summary>Takes a request's scheme from the proxy, for the addresses that sign-in and A2A's cards contain.</summary>
+    public static void TrustProxy(this WebApplication app, MonitorSettings settings)
     {
         if (settings.BehindProxy)
         {
@@ -53,6 +54,11 @@ internal static class MonitorHosting
             forwarded.KnownIPNetworks.Clear();
             app.UseForwardedHeaders(forwarded);
         }
+    }
+
+    public static void MapMonitor(this WebApplication app, MonitorSettings settings)
+    {
+        app.TrustProxy(settings);
         if (settings.AllowedHosts is not null || settings.Oidc is null)
         {
             // A probe asks by an address the host need not know.

@@ -155,9 +155,14 @@ internal sealed class TestOperations(ProgramConnection program, ReleaseDefaults 
         var plan = RunSettings.Of(message);
         if (message.Duration("withinMs") is { } time)
             plan += builder => builder.Within(time);
+        var options = new SubmitOptions
+        {
+            Caller = message.Member("caller")?.Deserialize<Contracts.V1.RunCaller>(JsonSerializerOptions.Web),
+            RequestBody = message.Member("requestBody"),
+        };
         return message.TextOrNull("conversation") is { } key
-            ? Host.Runs.Conversation(contract, key, plan: plan).SendAsync(input, $"{Guid.NewGuid()}", options: null, cancellationToken)
-            : Host.Runs.SubmitAsync(contract, input, options: null, plan, cancellationToken);
+            ? Host.Runs.Conversation(contract, key, plan: plan).SendAsync(input, $"{Guid.NewGuid()}", options, cancellationToken)
+            : Host.Runs.SubmitAsync(contract, input, options, plan, cancellationToken);
     }
 
     private Task SettleAsync(CancellationToken cancellationToken) => Host.AdvanceAsync(TimeSpan.Zero, cancellationToken);

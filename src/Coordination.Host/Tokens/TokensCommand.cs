@@ -10,6 +10,9 @@ namespace Coordination.Host.Tokens;
 /// <summary><c>tokens</c>: credentials for the HTTP API of a host without an identity provider.</summary>
 internal static class TokensCommand
 {
+    private const int MaxTries = 1_200;
+    private static readonly TimeSpan LockInterval = TimeSpan.FromMilliseconds(50);
+
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
     {
         WriteIndented = true,
@@ -36,7 +39,9 @@ internal static class TokensCommand
             DefaultValueFactory = _ => Envelope.DefaultTenant,
         };
         var command = new Command("add", "Print a new token, and add its hash to a file. Needs no server.") { name, file, roles, tenant }
-            .WithNotes("A host reads the file at startup. To revoke a token, delete its entry and restart the hosts.")
+            .WithNotes(
+                "A host reads the file at startup. To revoke a token, delete its entry and restart the hosts. Parallel commands take turns by FILE.lock."
+            )
             .WithExamples("coordination tokens add shop --role operator", "coordination tokens add portal --tenant acme --json");
         Invocation.Attach(
             command,
@@ -60,23 +65,51 @@ internal static class TokensCommand
         return command;
     }
 
+    /// <summary>Writes a new file and renames it, so that a host never reads half of it, and a crash loses no token.</summary>
     private static async Task AppendAsync(string path, ListedToken added, CancellationToken cancellationToken)
     {
-        var (tokens, faults) = File.Exists(path) ? TokenFile.Read(path) : ([], []);
-        List<string> problems = [.. added.Faults().Select(fault => $"The {fault.Member} {fault.Rule}."), .. faults];
-        if (problems.Count > 0)
-            throw new CommandFailure(ExitCode.Usage, string.Join('\n', problems), [.. problems]);
+        ThrowIfAny([.. added.Faults().Select(fault => $"The {fault.Member} {fault.Rule}.")]);
         try
         {
+            var file = File.Exists(path) ? File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path : path;
+            await using var turn = await LockAsync($"{file}.lock", cancellationToken);
+            var (tokens, faults) = File.Exists(file) ? TokenFile.Read(path) : ([], []);
+            ThrowIfAny([.. faults]);
+            var next = $"{file}.new";
             await File.WriteAllTextAsync(
-                path,
+                next,
                 JsonSerializer.Serialize(new { tokens = tokens.Append(added) }, Json) + "\n",
                 cancellationToken
             );
+            if (File.Exists(file) && !OperatingSystem.IsWindows())
+                File.SetUnixFileMode(next, File.GetUnixFileMode(file));
+            File.Move(next, file, overwrite: true);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             throw new CommandFailure(ExitCode.Usage, $"{path} cannot be written: {error.Message}");
         }
+    }
+
+    /// <summary>The lock file stays, because a command that deleted it could let two others lock different files.</summary>
+    private static async Task<FileStream> LockAsync(string path, CancellationToken cancellationToken)
+    {
+        for (var tries = 0; ; tries++)
+        {
+            try
+            {
+                return new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            }
+            catch (IOException) when (tries < MaxTries && File.Exists(path))
+            {
+                await Task.Delay(LockInterval, TimeProvider.System, cancellationToken);
+            }
+        }
+    }
+
+    private static void ThrowIfAny(List<string> problems)
+    {
+        if (problems.Count > 0)
+            throw new CommandFailure(ExitCode.Usage, string.Join('\n', problems), [.. problems]);
     }
 }

@@ -17,6 +17,7 @@ internal sealed class McpGate(McpToolServerOptions options, MonitorOptions monit
             return Refuse(HttpStatusCode.Forbidden, fault);
         Viewer viewer;
         string? subject;
+        System.Security.Claims.ClaimsPrincipal? principal = null;
         if (options.Authority is null)
         {
             (viewer, subject) = (new Viewer(LocalUser.Name, MonitorRoles.All.ToHashSet(), Caller.Mcp), LocalUser.Name);
@@ -27,14 +28,14 @@ internal sealed class McpGate(McpToolServerOptions options, MonitorOptions monit
             if (token.Principal is not { } user)
                 return Challenge(http, isInvalid: token.Failure is not null);
             viewer = CallerRules.ViewerOf(user, Caller.Mcp, monitor, options.RolesOf, options.TenantsOf);
-            subject = BearerTokens.SubjectOf(user);
+            (subject, principal) = (BearerTokens.SubjectOf(user), user);
         }
-        var caller = CallerRules.Of(http, viewer, subject ?? "");
+        var caller = CallerRules.Of(http, viewer, subject ?? "") with { User = principal };
         if (AccessFault(caller, subject) is { } denied)
             return Refuse(HttpStatusCode.Forbidden, denied);
+        http.Features.Set(caller);
         if (await BodyRefusalAsync(http.Request) is { } refusal)
             return refusal;
-        http.Features.Set(caller);
         return await next(context);
     }
 
@@ -84,7 +85,7 @@ internal sealed class McpGate(McpToolServerOptions options, MonitorOptions monit
         }
         catch (ToolRefusal refusal)
         {
-            var code = refusal.Code == RefusalCode.TooLarge ? McpErrorCode.InvalidRequest : McpErrorCode.ParseError;
+            var code = refusal.Code is RefusalCode.TooLarge or RefusalCode.Busy ? McpErrorCode.InvalidRequest : McpErrorCode.ParseError;
             return Refuse((HttpStatusCode)refusal.Status, refusal.Message, code);
         }
     }

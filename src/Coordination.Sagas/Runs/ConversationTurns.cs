@@ -280,6 +280,13 @@ internal static class ConversationTurns
             );
             work.Execute($"UPDATE coordination.conversation SET history_from = {turn.Number}, history_bytes = 0 WHERE id = {id}");
         }
+        // A chat page can drop the turn again, to regenerate or edit it.
+        work.Execute(
+            $"""
+            UPDATE coordination.conversation_turn SET prior_state = (SELECT COALESCE(state, '') FROM coordination.conversation WHERE id = {id})
+            WHERE run_id = {turn.RunId} AND state IS NOT NULL
+            """
+        );
         work.Execute(
             $"""
             UPDATE coordination.conversation AS c

@@ -51,7 +51,8 @@ internal abstract class RerunReads
     private Task<IReadOnlyList<RunSaga>> RowAsync(Guid runId, CancellationToken cancellationToken) =>
         QueryAsync(
             $"""
-            SELECT status, tenant, requester, plan, steps, content, ending, business_scope, watched_by, priority, fairness_key, parent_run_id, parent_call
+            SELECT status, tenant, requester, plan, steps, content, ending, business_scope, watched_by, priority, fairness_key, parent_run_id, parent_call,
+              (SELECT r.request FROM coordination.run r WHERE r.run_id = {runId}) AS request
             FROM coordination.whole_run WHERE run_id = {runId}
             """,
             row => new RunSaga
@@ -68,6 +69,7 @@ internal abstract class RerunReads
                 WatchedBy = row.TextOrNull("watched_by"),
                 Priority = row.TextOrNull("priority"),
                 FairnessKey = row.TextOrNull("fairness_key"),
+                Request = row.TextOrNull("request"),
                 ParentRunId = row.IdOrNull("parent_run_id"),
                 ParentCall = row.TextOrNull("parent_call"),
             },

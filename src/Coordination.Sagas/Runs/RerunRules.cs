@@ -57,6 +57,7 @@ internal static class RerunRules
             BusinessScope = source.Row.BusinessScope,
             Priority = source.Row.Priority,
             FairnessKey = source.Row.FairnessKey,
+            Request = StoredRequest.Read(source.Row.Request),
             Origin = request.Origin,
         };
         var reused = run.Steps.Where(step => !ids.Contains(step.Id)).OrderBy(step => step.CompletedAs);

@@ -192,6 +192,17 @@ internal sealed class RunAdmission(
         var problems = PlanCheck.Check(submission.Plan, known.Types, limits).ToList();
         if (problems.Count == 0)
             problems.AddRange([.. known.Unspoken(submission.Plan), .. known.NotUndone(submission.Plan)]);
+        if (!StoredRequest.Fits(submission.Request))
+        {
+            problems.Add(
+                new Problem
+                {
+                    Code = ReasonCode.ContractInvalid,
+                    Path = "request",
+                    Message = StoredRequest.TooLarge,
+                }
+            );
+        }
         if (cause.HopsLeft < MinimumHops)
         {
             problems.Add(

@@ -346,6 +346,9 @@ public sealed class RunDriver
         // A priority of a newer contract counts as normal.
         saga.Priority = (submission.Priority ?? parent?.Priority) is ("low" or "high") and var priority ? priority : null;
         saga.FairnessKey = submission.FairnessKey ?? parent?.FairnessKey;
+        saga.Request = submission.Parent is null
+            ? StoredRequest.OfRoot(submission.Request, team?.Name)
+            : StoredRequest.OfChild(parent?.Request);
         saga.TransactionId = cause.TransactionId;
         saga.Hops = cause.HopsLeft;
         saga.TraceParent = Activity.Current?.Id ?? cause.TraceParent;

@@ -74,7 +74,7 @@ internal static class RunErasure
             UPDATE coordination.run SET version = version + 1, lock_version = lock_version + 1, history_count = history_count + 1,
               plan = {plan}, steps = {steps}, ending = {ending}, requester = {Erased.Text},
               parent_call = CASE WHEN parent_call IS NOT NULL THEN {Erased.Text} END,
-              content = NULL, outputs = NULL, business_scope = NULL, fairness_key = NULL, locks = NULL
+              content = NULL, outputs = NULL, business_scope = NULL, fairness_key = NULL, request = NULL, locks = NULL
             WHERE run_id = {id}
             """;
     }

@@ -26,6 +26,7 @@ internal sealed partial class RunMail
                 Priority = saga.Priority,
                 FairnessKey = saga.FairnessKey,
                 RootRunId = RootOf(saga),
+                Request = StoredRequest.Read(saga.Request),
             };
             return (execute, execute.AgentType, Step(saga, cause, step.StepId, step.Attempt, run.DeadlineAt));
         }
@@ -37,6 +38,7 @@ internal sealed partial class RunMail
             Priority = saga.Priority,
             FairnessKey = saga.FairnessKey,
             RootRunId = RootOf(saga),
+            Request = StoredRequest.Read(saga.Request),
         };
         // A state of an earlier release may lack the time of sending.
         var deadline = run.LatestUndo(limits, run[undo.StepId].SentAt ?? run.StartedAt);

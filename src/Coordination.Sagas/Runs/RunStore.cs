@@ -130,7 +130,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
                   COALESCE((SELECT c.depth FROM {child} c WHERE c.run_id = r.run_id), 0), r.steps, r.content, r.watched_by,
                   (SELECT count(*) FROM (SELECT 1 AS one FROM {child} d
                     WHERE d.root_run_id = COALESCE((SELECT c.root_run_id FROM {child} c WHERE c.run_id = r.run_id), r.run_id) LIMIT @most) AS d),
-                  r.priority, r.fairness_key, r.locks
+                  r.priority, r.fairness_key, r.locks, r.request
                 FROM {run} r WHERE r.run_id = @run AND r.tenant = @tenant {sql.ForShare}
                 """,
                 ("run", asked.RunId, ColumnKind.Uuid),
@@ -149,6 +149,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
                         WatchedBy = row.IsDBNull(6) ? null : row.GetString(6),
                         Priority = row.IsDBNull(8) ? null : row.GetString(8),
                         FairnessKey = row.IsDBNull(9) ? null : row.GetString(9),
+                        Request = row.IsDBNull(11) ? null : row.GetString(11),
                         IsAtWork = false,
                         MayCallMore = false,
                     },

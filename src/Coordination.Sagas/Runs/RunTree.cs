@@ -94,6 +94,7 @@ internal sealed record ParentRun
 
     public string? Priority { get; init; }
     public string? FairnessKey { get; init; }
+    public string? Request { get; init; }
 
     /// <summary>The nearest holder of locks at or above the calling step; null if there is none.</summary>
     public LockScope? Holder { get; init; }

@@ -32,6 +32,7 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
         nameof(RunSaga.Budgets),
         nameof(RunSaga.Priority),
         nameof(RunSaga.FairnessKey),
+        nameof(RunSaga.Request),
     ];
 
     /// <summary>Describes the saga's table as the model defines it.</summary>

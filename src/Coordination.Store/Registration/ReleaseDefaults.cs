@@ -40,6 +40,10 @@ internal sealed record ReleaseDefaults(string Release)
             FollowsRetrySignals = true,
             RepairsStructuredOutput = true,
             TracesConversations = true,
+            InterruptsQuestions = true,
+            MarksChatMessages = true,
+            FollowsA2A = true,
+            HonorsIdempotencyKeys = true,
         };
 
     public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Newest];
@@ -117,6 +121,18 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether the spans of a turn have the conversation's id, instead of the step's.</summary>
     public bool TracesConversations { get; private init; }
+
+    /// <summary>Whether a message of a chat page or an A2A client interrupts a turn that asks its caller. Otherwise it cancels that turn, or waits for it.</summary>
+    public bool InterruptsQuestions { get; private init; }
+
+    /// <summary>Whether a chat's messages have their status as metadata, and a turn that does not complete loses its provisional text.</summary>
+    public bool MarksChatMessages { get; private init; }
+
+    /// <summary>Whether a blocking call of A2A waits without a limit or is refused, and a refused stream is no event.</summary>
+    public bool FollowsA2A { get; private init; }
+
+    /// <summary>Whether <c>Idempotency-Key</c> counts on every route that changes something, and not only for a new run.</summary>
+    public bool HonorsIdempotencyKeys { get; private init; }
 
     /// <summary>Returns null if this release does not know them.</summary>
     public static ReleaseDefaults? Find(string release) => All.FirstOrDefault(defaults => defaults.Release == release.Trim());

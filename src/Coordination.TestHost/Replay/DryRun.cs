@@ -37,6 +37,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
         Course = explains ? new RecordedCourse(step, Records, () => session) : null;
         RunId = run.RunId;
         RootRunId = run.RootRunId ?? run.RunId;
+        (Caller, RequestBody) = (StoredRequest.Read(run.Request)?.Caller, StoredRequest.Read(run.Request)?.Body);
         StepId = step.Id;
         Attempt = step.Attempt;
         AgentType = step.AgentType;

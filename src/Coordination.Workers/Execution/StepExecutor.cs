@@ -71,6 +71,8 @@ internal sealed class StepExecutor(
                     : new ChildRuns(runs, caller, Calls(agent, command, effects, stop), effects.Suspension),
             RunId = command.RunId,
             RootRunId = command.RootRunId ?? command.RunId,
+            Caller = command.RunRequest?.Caller,
+            RequestBody = command.RunRequest?.Body,
             StepId = command.StepId,
             Attempt = command.Attempt,
             AgentType = agent.Type,

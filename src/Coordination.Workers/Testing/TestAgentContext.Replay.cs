@@ -135,6 +135,8 @@ public sealed partial class TestAgentContext
             ChosenDefaults = defaults,
             RunId = run.RunId,
             RootRunId = run.RootRunId ?? run.RunId,
+            Caller = StoredRequest.Read(run.Request)?.Caller,
+            RequestBody = StoredRequest.Read(run.Request)?.Body,
             StepId = step.Id,
             Attempt = step.Attempt,
             AgentType = step.AgentType,

@@ -85,6 +85,8 @@ public sealed partial class TestAgentContext : AgentContext
             JournalOfStep = ofCleanUp is null ? JournalOfStep : journal,
             RunId = RunId,
             RootRunId = RootRunId,
+            Caller = Caller,
+            RequestBody = RequestBody,
             StepId = StepId,
             Attempt = Attempt + 1,
             AgentType = AgentType,

@@ -5,6 +5,10 @@ import { DefaultChatTransport, lastAssistantMessageIsCompleteWithToolCalls, vali
 
 let chat, requests, resets, connection, changed
 const textOf = message => message.parts.map(part => (part.type === 'text' ? part.text : '')).join('')
+const describe = part =>
+  part.type === 'dynamic-tool'
+    ? `${part.toolName} ${JSON.stringify(part.output ?? part.errorText) ?? 'open'}`
+    : `${part.type} ${part.text ?? part.filename ?? JSON.stringify(part.data)}`
 const questions = () => chat.lastMessage?.parts.filter(part => part.type === 'dynamic-tool' && !part.providerExecuted) ?? []
 const until = condition => new Promise(resolve => (changed = () => condition() && resolve())())
 
@@ -32,7 +36,7 @@ function act(request, shows) {
 }
 
 const commands = {
-  async load({ api, id, headers, shows }) {
+  async load({ api, id, headers, shows, resumes = true }) {
     await chat?.stop()
     ;[requests, resets] = [0, 0]
     const { messages } = await (await fetch(`${api}/${encodeURIComponent(id)}/messages`, { headers })).json()
@@ -46,9 +50,10 @@ const commands = {
     })
     page['~registerMessagesCallback'](() => changed?.())
     chat = page
-    await commands.resume({ shows })
+    if (resumes) await commands.resume({ shows })
   },
-  send: ({ text, shows }) => act(() => chat.sendMessage({ text }), shows),
+  send: ({ text, files, body, shows }) => act(() => chat.sendMessage({ text, files }, { body }), shows),
+  untilPart: ({ type }) => until(() => chat.lastMessage.parts.some(part => part.type === type)),
   edit: ({ text }) => act(() => chat.sendMessage({ text, messageId: chat.messages[0].id })),
   repeat: () => act(() => chat.sendMessage()),
   regenerate: () => act(() => chat.regenerate()),
@@ -64,6 +69,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   await commands[command](values)
   const messages = chat.messages.map(message => `${message.role}: ${textOf(message)}`)
   const asked = questions().map(part => part.input)
-  console.log(JSON.stringify({ status: chat.status, error: chat.error?.message, messages, questions: asked, requests, resets }))
+  const [parts, turn] = [chat.messages.flatMap(message => message.parts.map(describe)), chat.lastMessage?.metadata?.status]
+  console.log(JSON.stringify({ status: chat.status, error: chat.error?.message, messages, questions: asked, requests, resets, parts, turn }))
 }
 process.exit()

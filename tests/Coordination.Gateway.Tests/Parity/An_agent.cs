@@ -126,6 +126,26 @@ public abstract partial class An_agent(Language language) : IDisposable
     }
 
     [Fact]
+    public async Task Knows_its_caller_in_every_replay_and_in_its_child_runs()
+    {
+        var (caller, claims) = (
+            new Step("caller", "who"),
+            new Dictionary<string, IReadOnlyList<string>> { ["email"] = ["ann@example.org"] }
+        );
+        var options = new SubmitOptions
+        {
+            Caller = new() { Subject = "ann", Claims = claims },
+            RequestBody = System.Text.Json.JsonElement.Parse("""{"page": "/cart"}"""),
+        };
+        var script = new Script(target.Port, [caller, new("sleep", "1"), Child("keep", caller)]);
+
+        var run = await Host.Runs.SubmitAsync(ScriptAgent.Contract, script, options, cancellationToken: Token);
+
+        (await Host.RunToEndAsync(run, Token)).Value.ShouldBe(["ann ann@example.org /cart", "ann ann@example.org -"]);
+        (await OutputAsync(caller)).ShouldBe(["nobody - -"]);
+    }
+
+    [Fact]
     public async Task Resumes_a_loop_at_its_checkpoint()
     {
         await OutputAsync(new("loop", "4"), new("sleep", "1"), Book("end"));

@@ -142,6 +142,8 @@ internal sealed class ScriptAgent([FromKeyedServices("mail")] PinnedServer mail,
                     .Select(one => one.Name);
                 var text = await function.InvokeAsync(new() { ["port"] = port, ["to"] = name }, token);
                 return $"{function.Name}({string.Join(", ", parameters)}) {text}";
+            case "caller":
+                return $"{context.Caller?.Subject ?? "nobody"} {context.Caller?.Claims?["email"][0] ?? "-"} {context.RequestBody?.GetProperty("page").GetString() ?? "-"}";
             case "left":
                 return ((double?)(await context.BudgetLeftAsync()).Usd)?.ToString(CultureInfo.InvariantCulture);
             case "values":

@@ -11,7 +11,7 @@ internal static class StoredColumns
         ballot_rejection: problems
         budget: changed_by
         conversation: key state labels late_notes
-        conversation_turn: message_id added state input reply submission
+        conversation_turn: message_id added state input reply submission answers prior_state
         dead_letter: detail body meta failures settled_because error
         effect: scope args_hash
         effect_journal: tool args_hash args result detail
@@ -20,7 +20,7 @@ internal static class StoredColumns
         monitor_notice: body
         monitor_run: requester business_scope failed_detail waits_for tags search marks
         monitor_usage: requester
-        run: requester business_scope plan steps content ending outputs parent_call locks fairness_key
+        run: requester business_scope plan steps content ending outputs parent_call locks fairness_key request
         run_chain: requester
         run_history: data
         run_label: label

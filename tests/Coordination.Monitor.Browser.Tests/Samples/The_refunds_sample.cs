@@ -16,6 +16,8 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-refunds-");
+    private readonly int port = FreePort.Next();
+    private readonly int apiPort = FreePort.Next();
     private Child? sample;
     private IBrowserContext? profile;
 
@@ -45,7 +47,7 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
         ]);
         await using var provider = ScriptedProvider.Start(_ => replies.Dequeue());
         var page = await AskAsync("--endpoint", $"{provider.Endpoint}".TrimEnd('/'));
-        var answer = page.Locator(".assistant");
+        var answer = page.Locator(".assistant p");
         await Expect(answer).ToHaveTextAsync("It <b>is</b>");
 
         await page.ReloadAsync();
@@ -59,13 +61,13 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
         await ShouldCountAsync(page, restarts: 1, payments: 0);
 
         await Button(page, "Approve").ClickAsync();
-        await Expect(answer).ToContainTextAsync("Paid,");
+        await Expect(answer.Last).ToContainTextAsync("Paid,");
         await Button(page, "Kill the agent").ClickAsync();
-        await Expect(answer).ToHaveTextAsync("I suggest a refund. It is paid.");
+        await Expect(answer).ToHaveTextAsync(["I suggest a refund.", "It is paid."]);
         await Expect(Button(page, "Send")).ToBeEnabledAsync();
 
         await page.ReloadAsync();
-        await Expect(answer).ToHaveTextAsync("I suggest a refund. It is paid.");
+        await Expect(answer).ToHaveTextAsync(["I suggest a refund.", "It is paid."]);
         await ShouldCountAsync(page, restarts: 2, payments: 1);
         provider.Requests.Count.ShouldBe(4);
     }
@@ -86,6 +88,48 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
 
         await Expect(page.Locator(".assistant").Last).ToContainTextAsync("$65.00 is on its way");
         await ShouldCountAsync(page, restarts: 0, payments: 1);
+    }
+
+    [Fact]
+    public async Task Keeps_two_tabs_equal_behind_nginx_across_a_killed_host_and_refuses_the_order_of_another_customer()
+    {
+        await StartAsync();
+        using var nginx = new Nginx(folder.FullName, port, apiPort);
+        await Eventually.Until(() => File.Exists(Path.Combine(folder.FullName, "nginx.pid")), Patience, "nginx");
+        var (first, second) = (await OpenAsync($"http://127.0.0.1:{nginx.Port}/"), await profile!.NewPageAsync());
+        await first
+            .GetByLabel("Photo")
+            .SetInputFilesAsync(
+                new FilePayload
+                {
+                    Name = "grinder.png",
+                    MimeType = "image/png",
+                    Buffer = await first.Locator("h1").ScreenshotAsync(),
+                }
+            );
+        await SayAsync(first, "Order 1042 arrived broken.");
+        await second.GotoAsync(first.Url);
+        await Expect(first.Locator(".assistant")).ToContainTextAsync("Thank you for the photo");
+
+        await Button(first, "Kill the agent").ClickAsync();
+        await Expect(first.GetByText("The agent is down")).ToBeVisibleAsync();
+        await Expect(Button(second, "Reject")).ToBeVisibleAsync();
+        await Button(first, "Approve").ClickAsync();
+
+        foreach (var tab in new[] { first, second })
+        {
+            await Expect(tab.Locator(".assistant p").Last).ToContainTextAsync("three working days.");
+            await Expect(tab.Locator(".approval")).ToContainTextAsync("Approved");
+            await Expect(tab.Locator(".tool")).ToContainTextAsync(["espresso grinder", "paidCents"]);
+            await Expect(tab.GetByAltText("grinder.png")).ToBeVisibleAsync();
+        }
+        await SaveAsync(second, "refunds-second-tab");
+        await first.GetByRole(AriaRole.Link, new() { Name = "Sign in as bob" }).ClickAsync();
+        await Expect(first.GetByText("Signed in as bob")).ToBeVisibleAsync();
+        await SayAsync(first, "Refund order 1043.");
+        await Expect(first.Locator(".assistant")).ToContainTextAsync("You have no order with that number.");
+        await ShouldCountAsync(first, restarts: 1, payments: 1);
+        await SaveAsync(first, "refunds-other-customer");
     }
 
     public async ValueTask DisposeAsync()
@@ -116,10 +160,28 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
         agent.Kill();
     }
 
+    private static async Task SayAsync(IPage page, string text)
+    {
+        await page.GetByLabel("Message").FillAsync(text);
+        await Button(page, "Send").ClickAsync();
+    }
+
+    /// <summary>Leaves a screenshot beside the test program, for a person to look at.</summary>
+    private static Task<byte[]> SaveAsync(IPage page, string name) =>
+        page.ScreenshotAsync(new() { Path = Path.Combine(AppContext.BaseDirectory, $"{name}.png") });
+
     private async Task<IPage> AskAsync(params string[] arguments)
     {
-        var (port, start) = (FreePort.Next(), Path.Combine(ManualBlock.Root, "samples/Refunds/demo/start.ts"));
-        string[] places = ["--port", $"{port}", "--dev-port", $"{FreePort.Next()}", "--database", Path.Combine(folder.FullName, "dev.db")];
+        await StartAsync(arguments);
+        var page = await OpenAsync($"http://127.0.0.1:{port}/");
+        await Button(page, "order 1042").ClickAsync();
+        return page;
+    }
+
+    private async Task StartAsync(params string[] arguments)
+    {
+        var start = Path.Combine(ManualBlock.Root, "samples/Refunds/demo/start.ts");
+        string[] places = ["--port", $"{port}", "--dev-port", $"{apiPort}", "--database", Path.Combine(folder.FullName, "dev.db")];
         var started = sample = new Child(
             [NodeEnvironment.Oldest, start, .. places, .. arguments],
             ("COORDINATION_BIN", Command),
@@ -127,9 +189,12 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
         );
         await Eventually.Until(() => started.Output.Contains("Chat: ", StringComparison.Ordinal), Patience, "the sample to start");
         profile = await chromium.ProfileAsync(new());
-        var page = await profile.NewPageAsync();
-        await page.GotoAsync($"http://127.0.0.1:{port}/");
-        await Button(page, "order 1042").ClickAsync();
+    }
+
+    private async Task<IPage> OpenAsync(string url)
+    {
+        var page = await profile!.NewPageAsync();
+        await page.GotoAsync(url);
         return page;
     }
 }

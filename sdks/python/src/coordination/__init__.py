@@ -9,6 +9,7 @@ from ._version import __version__
 from .agents import Agent, AgentOptions, agent
 from .ambient import current_context, model, tool
 from .backends import Backend
+from .callers import Caller
 from .context import BudgetLeft, Context, Message
 from .contracts import Contract, Model, contract
 from .conversation import Conversation
@@ -35,6 +36,7 @@ __all__ = [
     "BallotChoice",
     "Budget",
     "BudgetLeft",
+    "Caller",
     "Calls",
     "ChildRunFailure",
     "ChildSettings",

@@ -15,6 +15,7 @@ from ._recorded import dump_for_reader, load_recorded
 from ._runs import BallotChoice, Option
 from ._scope import AFTER, SCOPE, current_scope
 from ._unrecorded import IS_ALLOWED
+from .callers import Caller
 from .contracts import Contract
 from .conversation import Conversation
 from .effects import EffectClass, EffectOptions, Happened, Probe
@@ -63,6 +64,9 @@ class Context:
         self.attempt: int = start["attempt"]
         self.agent_type: str = start.get("agentType") or start["contract"].rpartition(".v")[0]
         self.tenant: str = start["tenant"]
+        caller = start.get("caller")
+        self.caller = Caller(caller["subject"], caller.get("claims") or {}, caller.get("team")) if caller else None
+        self.request_body: dict[str, Any] | None = start.get("requestBody")
         self.deadline = datetime.fromisoformat(start["deadline"]) if start.get("deadline") else None
         self.fencing_token: int | None = start.get("fencingToken")
         self.traceparent: str | None = start.get("traceparent")

@@ -14,6 +14,7 @@ from ._serve import Lifespan
 from ._test_gateway import GatewayProcess
 from ._worker import Served
 from .agents import Agent
+from .callers import Caller
 from .contracts import Contract, In, Out
 from .errors import CoordinationError
 from .settings import RunSettings, _settings_json
@@ -173,14 +174,25 @@ class TestHost:
         input: In,
         *,
         within: Duration | None = None,
+        caller: Caller | None = None,
         **settings: Unpack[RunSettings],
     ) -> Run[Out]:
         """Start a run. `within` replaces its deadline of seven days."""
-        return self._submit(agent, input, withinMs=milliseconds(within), settings=_settings_json(settings, RunSettings))
+        return self._submit(
+            agent, input, caller, withinMs=milliseconds(within), settings=_settings_json(settings, RunSettings)
+        )
 
-    def turn(self, agent: Agent[In, Out] | Contract[In, Out], key: str, input: In) -> Run[Out]:
+    def turn(
+        self,
+        agent: Agent[In, Out] | Contract[In, Out],
+        key: str,
+        input: In,
+        *,
+        caller: Caller | None = None,
+        request_body: Mapping[str, Any] | None = None,
+    ) -> Run[Out]:
         """Send a turn to the conversation with this key."""
-        return self._submit(agent, input, conversation=key)
+        return self._submit(agent, input, caller, conversation=key, requestBody=request_body)
 
     def advance(self, time: Duration) -> None:
         """Skip time, and wait until the engine is idle."""
@@ -239,7 +251,10 @@ class TestHost:
         """Return the JSON bodies that have reached a scripted model. A replayed call does not reach it."""
         return list(self._ask("modelRequests", backend=backend))
 
-    def _submit(self, agent: Agent[In, Out] | Contract[In, Out], input: In, **members: object) -> Run[Out]:
+    def _submit(
+        self, agent: Agent[In, Out] | Contract[In, Out], input: In, caller: Caller | None, **members: object
+    ) -> Run[Out]:
+        members["caller"] = caller and asdict(caller)
         contract = _runs.contract_of(agent)
         run_id = self._ask("submit", **_runs.callee(contract), input=dump_for_reader(input, contract.input), **members)
         return Run(run_id, contract.output)

@@ -8,6 +8,7 @@ namespace Coordination.Operations;
 /// <summary>Reads messages in the JSON of Microsoft.Extensions.AI, of any shape, for display. Pure.</summary>
 internal static class ChatContents
 {
+    public const string Undisclosed = "(The provider did not disclose it.)";
     public const string ToolCall = "functionCall";
     public const string ToolResult = "functionResult";
 
@@ -34,7 +35,7 @@ internal static class ChatContents
         (content.At("$type").AsString(), content.At("text").AsString()) switch
         {
             ("usage", _) or ("text", null or "") => null,
-            ("reasoning", null or "") => new("reasoning", "(The provider did not disclose it.)"),
+            ("reasoning", null or "") => new("reasoning", Undisclosed),
             ("reasoning", var text) => new("reasoning", Cut(text)),
             (_, { } text) => new("text", Cut(text)),
             ("data", _) when content.At("uri").AsString() is { } uri => new(

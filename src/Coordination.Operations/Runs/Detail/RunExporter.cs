@@ -38,6 +38,11 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         return new RunRecording(run.RunId, file.Run.Tenant, file.Run.Name, RunJson.NameOf(run.Status), steps)
         {
             RootRunId = await RootAsync(run.RunId, cancellationToken),
+            Request = await reads.FindAsync(
+                $"SELECT request FROM coordination.run WHERE run_id = {run.RunId} AND request IS NOT NULL",
+                row => row.Text("request"),
+                cancellationToken
+            ),
         };
     }
 

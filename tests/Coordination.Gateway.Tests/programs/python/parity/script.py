@@ -143,6 +143,9 @@ async def execute(step: Step, port: int, ctx: Context) -> str | None:
             (tool,) = await ctx.mcp_tools("mail", approval=["send"])
             text = await tool.invoke({"port": port, "to": name})
             return f"{tool.name}({', '.join(tool.parameters['properties'])}) {text}"
+        case "caller":
+            who = f"{ctx.caller.subject} {ctx.caller.claims['email'][0]}" if ctx.caller else "nobody -"
+            return f"{who} {ctx.request_body['page'] if ctx.request_body else '-'}"
         case "left":
             return f"{(await ctx.budget_left()).usd:g}"
         case "values":

@@ -101,6 +101,8 @@ async function execute({ op, name, body }: Step, port: number, ctx: Context): Pr
       const tool = (await ctx.mcpTools('mail', { approval: ['send'] })).mail_send!
       return `${tool.name}(${Object.keys(tool.parameters.properties).join(', ')}) ${await tool.execute({ port, to: name })}`
     }
+    case 'caller':
+      return `${ctx.caller?.subject ?? 'nobody'} ${ctx.caller?.claims.email?.[0] ?? '-'} ${String(ctx.requestBody?.page ?? '-')}`
     case 'left':
       return `${(await ctx.budgetLeft()).usd}`
     case 'values':

@@ -1,0 +1,141 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Coordination.Persistence;
+using Coordination.Sagas.Runs;
+using Coordination.Workers;
+
+namespace Coordination.Api;
+
+/// <summary>
+/// Regenerates and edits. Both drop a turn and the later ones from the history, and send the message as a new turn. A message's id identifies
+/// one turn forever, so the new turn stores it with the number of the turn that it replaces.
+/// </summary>
+internal sealed partial class ChatRevisions(ToolCatalog catalog, IUnitOfWorkFactory units)
+{
+    private const string Mark = " (replaces turn ";
+    private const int MaxId = 170;
+
+    private readonly AuditTrail audit = new(units);
+
+    /// <summary>Returns the id under which the page knows a stored message.</summary>
+    public static string PageIdOf(string stored) => Suffix().Replace(stored, "");
+
+    /// <summary>Returns the id under which to send a user's message, after it has dropped the turns that the request replaces.</summary>
+    /// <exception cref="ToolRefusal">One of those turns must stay.</exception>
+    public async Task<string> PrepareAsync(
+        CallerConversation conversation,
+        UiRequest request,
+        JsonElement input,
+        CancellationToken cancellationToken
+    )
+    {
+        var id = ToolConversations.Checked(request.MessageId, "A message's id", 200);
+        if (await LatestAsync(conversation, id, cancellationToken) is not { } turn)
+            return id;
+        var revises =
+            request.Regenerates || (request.IsNamed && InputIdentity.Of(JsonElement.Parse(turn.Input)) != InputIdentity.Of(input));
+        if (!revises)
+            return turn.IsDropped
+                ? throw Kept("The message was replaced by a regeneration or an edit. Load the messages again.")
+                : turn.MessageId;
+        if (id.Length > MaxId)
+            throw Kept($"Only a message with an id of up to {MaxId} characters can be regenerated or edited.");
+        // A repeat finds the turn dropped if its first request has ended before the new turn was stored.
+        if (!turn.IsDropped)
+        {
+            _ = (await catalog.ResolveAsync(conversation.Tool, cancellationToken)).PlanFor(input, conversation.Caller.InputName);
+            await DropAsync(conversation, turn, onlyIfLast: !request.IsNamed, cancellationToken);
+        }
+        return $"{id}{Mark}{turn.Number})";
+    }
+
+    private async Task<Turn?> LatestAsync(CallerConversation conversation, string id, CancellationToken cancellationToken)
+    {
+        var (tenant, agentType, key) = conversation.Stored;
+        var first = await FindAsync($"t.message_id = {id}");
+        var prefix = id + Mark;
+        return first is { IsDropped: true } ? await FindAsync($"substr(t.message_id, 1, length({prefix})) = {prefix}") ?? first : first;
+
+        async Task<Turn?> FindAsync(Sql condition) =>
+            await units.QueryAsync(
+                $"""
+                SELECT c.id, t.number, t.run_id, t.message_id, t.input, t.dropped
+                FROM coordination.conversation c JOIN coordination.conversation_turn t ON t.conversation_id = c.id
+                WHERE c.tenant = {tenant} AND c.team = '' AND c.agent_type = {agentType} AND c.key = {key} AND {condition}
+                ORDER BY t.number DESC LIMIT 1
+                """,
+                row => new Turn(
+                    row.Id("id"),
+                    row.Int("number"),
+                    row.Id("run_id"),
+                    row.Text("message_id"),
+                    row.Text("input"),
+                    row.Bool("dropped")
+                ),
+                cancellationToken
+            )
+                is [var found]
+                ? found
+                : null;
+    }
+
+    private async Task DropAsync(CallerConversation conversation, Turn first, bool onlyIfLast, CancellationToken cancellationToken)
+    {
+        if (conversation.Tool.Plan.Steps[0].Records is { Count: > 0 })
+            throw Kept("The agent's turns can change shared records, so they cannot be replaced. Send a new message.");
+        await using var work = units.Create();
+        await ConversationTurns.LockConversationAsync(work, first.RunId, cancellationToken);
+        Sql areReplaced = $"conversation_id = {first.ConversationId} AND number >= {first.Number} AND NOT dropped";
+        var turns = await work.QueryAsync(
+            $"""
+            SELECT t.run_id, t.status, t.admitted, t.prior_state, r.requester, r.tenant, c.history_from >= {first.Number} AS has_replaced,
+              c.state_turn = t.number AND t.prior_state IS NULL AS has_lost_state
+            FROM coordination.conversation_turn t JOIN coordination.conversation c ON c.id = t.conversation_id
+            LEFT JOIN coordination.run r ON r.run_id = t.run_id AND t.admitted WHERE {areReplaced} ORDER BY t.number
+            """,
+            row =>
+                (
+                    RunId: row.Id("run_id"),
+                    IsAdmitted: row.Bool("admitted"),
+                    PriorState: row.TextOrNull("prior_state"),
+                    Fault: row.Text("status") == "open" ? "has not ended. Stop it first"
+                    : row.Bool("has_replaced") || row.Bool("has_lost_state") ? "has rewritten the history or the state"
+                    : !row.Bool("admitted") ? null
+                    : row.IsNull("requester") ? "is older than the retention of runs, so its acts are unknown"
+                    : !conversation.Caller.Owns(row.Text("requester"), row.Text("tenant")) ? "is another sender's"
+                    : null
+                ),
+            cancellationToken
+        );
+        if (onlyIfLast && turns.Count > 1)
+            throw Kept("The conversation has later messages than the page. Load them first.");
+        foreach (var turn in turns)
+        {
+            var hasActed =
+                turn is { Fault: null, IsAdmitted: true }
+                && await new TurnActs(work, turn.RunId, cancellationToken).PartAsync(new TurnEnd(TurnStatus.Failed), isInterrupted: false)
+                    is not null;
+            if ((hasActed ? "has acted: it has made an effect, or started another run. Send a new message" : turn.Fault) is { } fault)
+                throw Kept($"The turn {turn.RunId} cannot be replaced, because it {fault}.");
+        }
+
+        var state = turns.Select(turn => turn.PriorState).FirstOrDefault(prior => prior is not null);
+        work.Execute(
+            $"""
+            UPDATE coordination.conversation SET active_at = {Sql.Now}, state = NULLIF(COALESCE({state}, state), ''), history_bytes = history_bytes
+              - (SELECT COALESCE(sum(octet_length(added)), 0) FROM coordination.conversation_turn WHERE {areReplaced})
+            WHERE id = {first.ConversationId}
+            """
+        );
+        work.Execute($"UPDATE coordination.conversation_turn SET dropped = TRUE, added = NULL, prior_state = NULL WHERE {areReplaced}");
+        work.Execute(audit.Line(ToolConversations.Entry(conversation.Caller, conversation.Tool, "conversation.revise", first.RunId)));
+        await work.CommitAsync(cancellationToken);
+    }
+
+    private static ToolRefusal Kept(string message) => new(RefusalCode.TurnKept, message);
+
+    [GeneratedRegex(@" \(replaces turn \d+\)\z", RegexOptions.None, matchTimeoutMilliseconds: 1_000)]
+    private static partial Regex Suffix();
+
+    private sealed record Turn(Guid ConversationId, int Number, Guid RunId, string MessageId, string Input, bool IsDropped);
+}

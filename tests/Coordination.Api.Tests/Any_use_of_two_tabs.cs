@@ -1,0 +1,21 @@
+using System.Globalization;
+using Coordination.Gateway.Tests;
+
+namespace Coordination.Api.Tests;
+
+[Trait("tier", "ci"), Trait("kind", "counterexample")]
+public sealed class Any_use_of_two_tabs(Desk desk)
+{
+    private const int Trials = 10;
+
+    [Fact]
+    public async Task Ends_with_the_stored_conversation_in_both()
+    {
+        string[] arguments = [$"{desk.Url}agents/rich/chat", ApiApplication.Token("tabs"), $"{TestSeed.First(0)}", $"{Trials}"];
+        using var node = new Child([NodeEnvironment.Oldest, Path.Combine(ChatPage.Clients, "tabs.mjs"), .. arguments]);
+
+        (await node.ExitCodeAsync()).ShouldBe(0, node.Output);
+
+        int.Parse((await node.LineAsync("replies ")).Split(' ')[1], CultureInfo.InvariantCulture).ShouldBeGreaterThan(Trials / 2);
+    }
+}
