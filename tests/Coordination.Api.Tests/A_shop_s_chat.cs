@@ -90,6 +90,27 @@ public sealed class A_shop_s_chat(Desk desk, ChatPage page, A_shop_s_chat.Second
     }
 
     [Fact]
+    public async Task Withdraws_what_a_failed_turn_has_shown()
+    {
+        await LoadAsync("rich");
+        await page.DoAsync("send", new { text = "cart ?staff fail", shows = "cart" });
+        await page.DoAsync("untilPart", new { type = "data-cart" });
+
+        await AnswerAsStaffAsync("rich", "staff");
+
+        (await page.DoAsync("end")).Parts.ShouldBe(["text cart ?staff fail"]);
+        (await LoadAsync("rich", resumes: false)).Parts.ShouldBe(["text cart ?staff fail"]);
+    }
+
+    [Theory, InlineData("Paying. Paid.", 7), InlineData("The refund is paid.", 0), InlineData("Paid.", 0)]
+    public void Puts_a_question_into_a_reply_only_after_the_text_that_has_preceded_it(string reply, int place)
+    {
+        var hash = Convert.ToBase64String(System.Security.Cryptography.SHA256.HashData("Paying."u8));
+
+        new TurnAnswer("key", Guid.Empty, "step", default, default, 7, hash).PlaceIn(reply).ShouldBe(place);
+    }
+
+    [Fact]
     public async Task Shows_only_text_by_default()
     {
         await LoadAsync("plain");

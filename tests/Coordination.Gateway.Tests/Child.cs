@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Coordination.Testing;
 
 namespace Coordination.Gateway.Tests;
 
@@ -37,7 +36,7 @@ internal sealed class Child : IDisposable
     public async Task<string> LineAsync(string part, int nth = 1)
     {
         string? Find() => lines.Where(line => line.Contains(part, StringComparison.Ordinal)).ElementAtOrDefault(nth - 1);
-        await Eventually.Until(() => Find() is not null || process.HasExited, Timeout, $"the line '{part}'");
+        await Testing.Eventually.Until(() => Find() is not null || process.HasExited, Timeout, $"the line '{part}'");
         return Find().ShouldNotBeNull(Output);
     }
 

@@ -59,7 +59,7 @@ internal sealed class ChatEndpoints(
         )
             throw new ToolRefusal(RefusalCode.NotFound, "The conversation has no such message.");
         // Each question has its own key, so a repeated answer cannot answer the next one.
-        await runs.AnswerAsync(conversation.Caller, $"{runId}", request.AnswerTo, token, textLength: request.Text.Length);
+        await runs.AnswerAsync(conversation.Caller, $"{runId}", request.AnswerTo, token, precedingText: request.Text);
         return Respond(http, conversation, runId, request.Parts, queued: continued.Status == TurnStatus.Queued ? continued : null);
     }
 

@@ -100,6 +100,8 @@ internal sealed class ChatReads(ToolConversations conversations, ToolRuns runs, 
                 reply,
                 await details.AnswersAsync(cancellationToken)
             );
+        if (turn.Status != TurnStatus.Completed)
+            parts = [.. UiMessage.Withdraw(parts)];
         List<object> asked =
         [
             .. ChatText

@@ -72,9 +72,10 @@ internal sealed class ChatStream(
                     break;
                 case TurnEvent.Ended { Outcome: var outcome }:
                     text = outcome.Error is not null && MarksMessages ? "" : text;
+                    var whole = await WholeAsync(hasEnded: true, _ => "");
                     next =
                     [
-                        .. chunks.ChangeTo(await WholeAsync(hasEnded: true, _ => "")),
+                        .. chunks.ChangeTo(outcome.Error is null ? whole : [.. UiMessage.Withdraw(whole)]),
                         .. chunks.End("stop", outcome.Error, MetadataOf(outcome.Status)),
                     ];
                     break;

@@ -14,7 +14,7 @@ internal static class UiMessage
         var start = 0;
         foreach (var answer in answers)
         {
-            var end = Math.Clamp(answer.TextLength, start, text.Length);
+            var end = Math.Max(answer.PlaceIn(text), start);
             AddText(end < text.Length && char.IsLowSurrogate(text[end]) ? end + 1 : end);
             parts.Add(UiPart.Tool.Question(answer.Key, answer.Question) with { Output = answer.Answer.GetRawText() });
         }
@@ -28,6 +28,9 @@ internal static class UiMessage
             start = end;
         }
     }
+
+    /// <summary>A turn that has not completed loses its data parts, because they may describe work that was compensated.</summary>
+    public static IEnumerable<UiPart> Withdraw(IEnumerable<UiPart> parts) => parts.Where(part => part is not UiPart.Data);
 
     public static UiPart Asking(RunQuestion question) =>
         UiPart.Tool.Question(question.Key, TurnAnswer.Describe(question)) with

@@ -52,7 +52,7 @@ internal sealed partial class ToolRuns
     /// <param name="answerTo">Returns null for a question that stays open.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     /// <param name="key">Is committed with the first answer, and keeps any other from counting.</param>
-    /// <param name="textLength">How much of a turn's text precedes the questions on its page.</param>
+    /// <param name="precedingText">The part of a turn's text that precedes the questions on its page.</param>
     /// <returns>How many of the answers were the first to their question.</returns>
     public async Task<int> AnswerAsync(
         Caller caller,
@@ -60,7 +60,7 @@ internal sealed partial class ToolRuns
         Func<RunQuestion, JsonElement?> answerTo,
         CancellationToken cancellationToken,
         RequestKey? key = null,
-        int textLength = 0
+        string precedingText = ""
     )
     {
         var run = await WithQuestionsAsync(caller, await OwnAsync(caller, id, cancellationToken), cancellationToken);
@@ -97,7 +97,7 @@ internal sealed partial class ToolRuns
                 if (key is not null)
                     work.Execute(key.Insertion.For(units.Dialect) with { MustAffect = AnswerClaims.Taken });
                 if (EntryOf(caller, run)?.Chat is not null)
-                    work.Execute(TurnAnswer.Of(question, answer, textLength).AppendTo(run.Id));
+                    work.Execute(TurnAnswer.Of(question, answer, precedingText).AppendTo(run.Id));
                 runs.Answer(work, question.RunId, run.Tenant, question.StepId, question.Asked.QuestionId, answer, caller.Viewer.Name);
                 work.Execute(audit.Line(entry));
                 await work.CommitAsync(cancellationToken);

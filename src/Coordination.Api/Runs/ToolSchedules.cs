@@ -19,7 +19,13 @@ internal sealed class ToolSchedules(ToolCatalog catalog, ToolRuns runs, ToolRunR
     public static string RequesterPrefix(string entry) => ScheduleRuns.Requester($"{entry}/");
 
     /// <summary>Checks the caller's roles, the entry and the key. A refusal is audited under <paramref name="kind"/>.</summary>
-    public async Task<CallerSchedule> OpenAsync(Caller caller, ServedTool tool, string key, string kind, CancellationToken cancellationToken)
+    public async Task<CallerSchedule> OpenAsync(
+        Caller caller,
+        ServedTool tool,
+        string key,
+        string kind,
+        CancellationToken cancellationToken
+    )
     {
         var (tenant, name) = (caller.RequireTenant(), $"{tool.Name}/{key}");
         var entry = new AuditEntry(caller.Viewer, kind, ScheduleService.TargetOf(tenant, Text.Bounded(name, 100)), null, "done");
@@ -41,7 +47,10 @@ internal sealed class ToolSchedules(ToolCatalog catalog, ToolRuns runs, ToolRunR
     {
         var plan = (await catalog.ResolveAsync(schedule.Tool, cancellationToken)).PlanFor(input, schedule.Caller.InputName);
         // The HTTP API finds a run's entry by its name.
-        plan = limits.Lower(plan, reads.HostLimits) with { Name = schedule.Tool.Name };
+        plan = limits.Lower(plan, reads.HostLimits) with
+        {
+            Name = schedule.Tool.Name,
+        };
         var defined = Valid(() => Schedule.Define(schedule.Name, plan, options with { Tenant = schedule.Tenant }));
         await TranslatedAsync(service.PutAsync(schedule.Caller.Viewer, defined, reason: null, cancellationToken));
         return await GetAsync(schedule, cancellationToken);

@@ -21,7 +21,8 @@ internal sealed class SchemaReader(JsonElement root, bool isOutput, List<Loss> l
     private int count;
 
     /// <summary>The root loses the null that .NET allows for every class.</summary>
-    /// <exception cref="ArgumentException">The schema is malformed or too large.</exception>
+    /// <exception cref="ArgumentException">The schema is malformed.</exception>
+    /// <exception cref="InvalidOperationException">The schema is too large.</exception>
     public Shape Read(string path, string name) =>
         Read(new Place("", path, name)) is var shape && root.Value("type").ValueKind == JsonValueKind.Array && shape.Core is Named
             ? shape.WithoutNull()
@@ -30,7 +31,7 @@ internal sealed class SchemaReader(JsonElement root, bool isOutput, List<Loss> l
     private Shape Read(Place place)
     {
         if (place.Depth > MaxDepth || ++count > MaxSchemas)
-            throw new ArgumentException($"It has more than {MaxDepth} levels or {MaxSchemas} parts.");
+            throw new InvalidOperationException($"It has more than {MaxDepth} levels or {MaxSchemas} parts.");
         var schema = At(place);
         if (schema.ValueKind != JsonValueKind.Object)
             return schema.ValueKind == JsonValueKind.True ? Shape.Any : Lose(place, "has a schema that allows no value");

@@ -85,7 +85,13 @@ public sealed class The_trip_sample : IDisposable
     {
         var rabbit = await TestServers.Rabbit(Token);
         string[] add = [Workspace.Tool, "teams", "add", $"t{Guid.NewGuid():N}"[..12], "--agents", "trip,payer", "--voters", "budget"];
-        var output = await workspace.RunAsync([.. add, "--locks", "account/", "--management", $"http://{rabbit.Amqp.UserInfo}@{rabbit.Management.Authority}"]);
+        var output = await workspace.RunAsync([
+            .. add,
+            "--locks",
+            "account/",
+            "--management",
+            $"http://{rabbit.Amqp.UserInfo}@{rabbit.Management.Authority}",
+        ]);
         return
         [
             .. output

@@ -85,6 +85,7 @@ public sealed class GeneratedModules : IAsyncLifetime
         var start = new ProcessStartInfo(command[0], command.Skip(1))
         {
             WorkingDirectory = folder.FullName,
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };

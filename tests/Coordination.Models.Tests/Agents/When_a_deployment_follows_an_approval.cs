@@ -54,6 +54,17 @@ public sealed class When_a_deployment_follows_an_approval : IAsyncDisposable
         shop.Refunds.ShouldBe([700]);
     }
 
+    [Theory, InlineData("loop"), InlineData("hosted")]
+    public async Task Strict_checks_let_a_step_complete_whose_new_call_was_approved(string how)
+    {
+        await using var host = await StartAsync(how, more: services => services.AddStrictChecks());
+
+        var end = await DeployAsync(host, how, "Pay less.", true, true);
+
+        (end.Status, end.IsDegraded).ShouldBe(("completed", true));
+        shop.Refunds.ShouldBe([700]);
+    }
+
     [Fact]
     public async Task Strict_checks_fail_the_step()
     {

@@ -124,6 +124,7 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
             await Expect(tab.GetByAltText("grinder.png")).ToBeVisibleAsync();
         }
         await SaveAsync(second, "refunds-second-tab");
+        await first.BringToFrontAsync();
         await first.GetByRole(AriaRole.Link, new() { Name = "Sign in as bob" }).ClickAsync();
         await Expect(first.GetByText("Signed in as bob")).ToBeVisibleAsync();
         await SayAsync(first, "Refund order 1043.");
@@ -167,8 +168,11 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
     }
 
     /// <summary>Leaves a screenshot beside the test program, for a person to look at.</summary>
-    private static Task<byte[]> SaveAsync(IPage page, string name) =>
-        page.ScreenshotAsync(new() { Path = Path.Combine(AppContext.BaseDirectory, $"{name}.png") });
+    private static async Task SaveAsync(IPage page, string name)
+    {
+        await page.BringToFrontAsync();
+        await page.ScreenshotAsync(new() { Path = Path.Combine(AppContext.BaseDirectory, $"{name}.png") });
+    }
 
     private async Task<IPage> AskAsync(params string[] arguments)
     {

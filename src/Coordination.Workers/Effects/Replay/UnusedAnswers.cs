@@ -23,8 +23,18 @@ internal sealed class UnusedAnswers(EffectSession session)
     public void ReportCompleted(bool hasReadAnswers)
     {
         var unused = Find(question => IsLeftOut(question) && !(hasReadAnswers && question.Request.Tool is null));
-        unused.ForEach(what => session.Failures.Degraded(what, "the step's replay no longer asked for it"));
-        if (unused.Count > 0)
+        unused.ForEach(question => session.Failures.Degraded(Describe(question), "the step's replay no longer asked for it"));
+        if (unused.Count == 0)
+        {
+            return;
+        }
+
+        // A person has decided about the new call, which may have been made. A failure would hide that from the caller.
+        if (AreSuperseded(unused))
+        {
+            session.Warn(Describe(unused, Completed));
+        }
+        else
         {
             session.WarnOrRefuse(Describe(unused, Completed));
         }
@@ -42,10 +52,32 @@ internal sealed class UnusedAnswers(EffectSession session)
             question.Completion is { Threw: false } && AnswerTo(question) == JsonValueKind.True && !HasEnded(question.Request.Scope);
     }
 
-    private static string Describe(List<string> unused, string cause) =>
-        $"The step has an {Text.Bounded(string.Join(", and an ", unused), 300)}. {cause}";
+    private static string Describe(List<RequestState> unused, string cause) =>
+        $"The step has an {Text.Bounded(string.Join(", and an ", unused.Select(Describe)), 300)}. {cause}";
 
-    private List<string> Find(Func<RequestState, bool> isDropped)
+    private static string Describe(RequestState question) =>
+        question.Request.Tool is { } tool
+            ? $"unused approval of a call of {tool} (question '{question.Request.Key}')"
+            : $"unused answer to the question '{question.Request.Key}'";
+
+    /// <summary>Whether each is an approval in whose place a person has decided about another call of the same tool.</summary>
+    private bool AreSuperseded(List<RequestState> unused)
+    {
+        lock (session.Scheduler.Gate)
+        {
+            HashSet<RequestState> successors = [];
+            return unused.TrueForAll(question =>
+                question.Request.Tool is { } tool
+                && History
+                    .Requests.Where(other => other.Request.Kind == RequestKind.Question && other.Request.Tool == tool)
+                    .Where(other => other.Number > (question.ExcusedAfter ?? question.Number) && !IsLeftOut(other))
+                    .Where(other => AnswerTo(other) != JsonValueKind.Undefined)
+                    .Any(successors.Add)
+            );
+        }
+    }
+
+    private List<RequestState> Find(Func<RequestState, bool> isDropped)
     {
         if (!session.Policy.HasHistory || session.Scheduler.Settings.Answers.Count == 0)
         {
@@ -65,12 +97,7 @@ internal sealed class UnusedAnswers(EffectSession session)
                     .GroupBy(question => question.Request.Key, StringComparer.Ordinal)
                     .Where(equal => equal.All(question => isDropped(question) && !WasActedOn(question)))
                     .Select(equal => equal.Last())
-                    .Where(question => !SuccessorsOf(question).Any(successors.Add))
-                    .Select(question =>
-                        question.Request.Tool is { } tool
-                            ? $"unused approval of a call of {tool} (question '{question.Request.Key}')"
-                            : $"unused answer to the question '{question.Request.Key}'"
-                    ),
+                    .Where(question => !SuccessorsOf(question).Any(successors.Add)),
             ];
         }
     }
