@@ -20,6 +20,7 @@ CREATE TABLE coordination.conversation (
     CONSTRAINT conversation_pkey PRIMARY KEY (id)
 );
 CREATE INDEX ix_conversation_active_at ON coordination.conversation USING btree (active_at);
+CREATE INDEX ix_conversation_caller ON coordination.conversation USING btree (substr(key, 1, 16));
 CREATE UNIQUE INDEX ix_conversation_key ON coordination.conversation USING btree (tenant, team, agent_type, key);
 CREATE TRIGGER conversation_tombstones AFTER DELETE ON coordination.conversation FOR EACH ROW EXECUTE FUNCTION coordination.conversation_leave_tombstones();
 
@@ -55,6 +56,9 @@ CREATE TABLE coordination.conversation_turn (
     submission text,
     resend_at timestamp with time zone,
     interrupted boolean NOT NULL DEFAULT false,
+    answers text,
+    prior_state text,
+    dropped boolean NOT NULL DEFAULT false,
     CONSTRAINT conversation_turn_pkey PRIMARY KEY (conversation_id, number)
 );
 CREATE UNIQUE INDEX ix_conversation_turn_message_id ON coordination.conversation_turn USING btree (message_id, conversation_id);

@@ -42,10 +42,12 @@ CREATE TABLE coordination.run (
     priority text,
     fairness_key text,
     tree_root_id uuid,
+    request text,
     CONSTRAINT pk_run PRIMARY KEY (run_id),
     CONSTRAINT run_with_locks_needs_a_newer_host CHECK (lock_version IS NULL OR lock_version = version) NOT VALID
 ) WITH (fillfactor=70, autovacuum_vacuum_scale_factor=0.02, autovacuum_analyze_scale_factor=0.05);
 CREATE INDEX ix_run_accepted_at ON coordination.run USING btree (accepted_at);
+CREATE INDEX ix_run_requester ON coordination.run USING btree (requester, accepted_at) WHERE parent_run_id IS NULL;
 CREATE TRIGGER run_releases_slots AFTER INSERT OR UPDATE OF ended_at ON coordination.run FOR EACH ROW WHEN (new.ended_at IS NOT NULL) EXECUTE FUNCTION coordination.admission_release();
 
 CREATE TABLE coordination.run_child (

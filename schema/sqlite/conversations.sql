@@ -19,6 +19,7 @@ CREATE TABLE conversation (
     late_notes TEXT
 );
 CREATE INDEX ix_conversation_active_at ON conversation (active_at);
+CREATE INDEX ix_conversation_caller ON conversation (substr(key, 1, 16));
 CREATE UNIQUE INDEX ix_conversation_key ON conversation (tenant, team, agent_type, key);
 
 CREATE TABLE conversation_tombstone (
@@ -52,6 +53,9 @@ CREATE TABLE conversation_turn (
     submission TEXT,
     resend_at INTEGER,
     interrupted INTEGER NOT NULL DEFAULT 0,
+    answers TEXT,
+    prior_state TEXT,
+    dropped INTEGER NOT NULL DEFAULT 0,
     PRIMARY KEY (conversation_id, number)
 );
 CREATE UNIQUE INDEX ix_conversation_turn_message_id ON conversation_turn (message_id, conversation_id);

@@ -40,9 +40,11 @@ CREATE TABLE "run" (
     lock_version INTEGER CONSTRAINT run_with_locks_needs_a_newer_host CHECK (lock_version IS NULL OR lock_version = version),
     priority TEXT,
     fairness_key TEXT,
-    tree_root_id TEXT
+    tree_root_id TEXT,
+    request TEXT
 );
 CREATE INDEX "ix_run_accepted_at" ON "run" ("accepted_at");
+CREATE INDEX ix_run_requester ON run (requester, accepted_at) WHERE parent_run_id IS NULL;
 CREATE TRIGGER run_end_releases_slots AFTER UPDATE OF ended_at ON run WHEN NEW.ended_at IS NOT NULL
 BEGIN DELETE FROM admission_slot WHERE run_id = NEW.run_id; END;
 CREATE TRIGGER run_start_releases_slots AFTER INSERT ON run WHEN NEW.ended_at IS NOT NULL
