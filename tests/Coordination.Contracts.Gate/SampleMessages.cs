@@ -191,6 +191,18 @@ public static class SampleMessages
         yield return (timer, timer with { Kind = "Timeout", StepId = "classify", Attempt = 2 });
     }
 
+    private static RunRequest Request() =>
+        new()
+        {
+            Caller = new RunCaller
+            {
+                Subject = "ann",
+                Claims = new Dictionary<string, IReadOnlyList<string>>(StringComparer.Ordinal) { ["email"] = ["ann@example.org"] },
+                Team = "shop",
+            },
+            Body = Json("""{"page":"/orders"}"""),
+        };
+
     private static SubmitRun FullSubmit()
     {
         var retry = new RetryPolicy
@@ -254,6 +266,7 @@ public static class SampleMessages
             Priority = "high",
             FairnessKey = "acme",
             Labels = ["customer=17"],
+            Request = Request(),
             Parent = new RunParent
             {
                 RunId = OtherRun,
@@ -310,6 +323,7 @@ public static class SampleMessages
                 Contract = "refund.v1",
                 OmittedInput = JsonElement.Parse("""{"/currency":"EUR"}"""),
                 Input = Json("""{"amountCents":1250}"""),
+                Request = Request(),
                 Answers = new Dictionary<string, JsonElement> { ["approve"] = Json("true") },
                 Decision = new StepDecision { BallotId = OtherRun, Option = "refund" },
                 Budgeted = true,
@@ -468,6 +482,7 @@ public static class SampleMessages
                 Contract = "refund.v1",
                 OmittedInput = JsonElement.Parse("""{"/currency":"EUR"}"""),
                 RequestedAfterAttempt = 1,
+                Request = Request(),
             }
         );
         var compensated = new StepCompensated

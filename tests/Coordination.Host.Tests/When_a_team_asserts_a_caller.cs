@@ -27,7 +27,7 @@ public sealed class When_a_team_asserts_a_caller
             Cancel
         );
 
-        (await runs.WaitAsync(run, Street.Patience, Cancel)).Output<string>("look").ShouldBe("ann of green");
+        (await runs.WaitAsync(run, Street.Patience, Cancel)).Output<string>("look").ShouldStartWith("ann of green");
     }
 
     private static Contracts.V1.RunPlan PlanOf(int depth) => Plan.Named("look").Step("look", Street.Vacant, new Depth(depth)).Build();

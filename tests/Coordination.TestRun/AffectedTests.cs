@@ -24,6 +24,7 @@ internal static class AffectedTests
         ["Store"] = ["Persistence", "Simulation"],
         ["Store.Sqlite"] = ["Persistence"],
         ["TestHost"] = ["TestHost", "Claims"],
+        ["Trip"] = ["Gateway"],
         ["Workers"] = ["Workers", "Models", "Simulation"],
         ["Api.Worker"] = ["Api"],
         ["Contracts.Gate"] = ["Contracts"],

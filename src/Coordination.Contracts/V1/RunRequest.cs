@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json;
 
 namespace Coordination.Contracts.V1;
@@ -17,7 +16,6 @@ public sealed record RunCaller
 }
 
 /// <summary>What a run's request has besides its plan, up to 3 KB as JSON. It is no part of the submission's identity.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RunRequest
 {
     /// <summary>A child run has the caller of its parent, whatever its submission says.</summary>
