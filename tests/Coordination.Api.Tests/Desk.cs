@@ -11,7 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Api.Tests;
 
 /// <summary>An application with the defaults 0.6. Its entry <c>rich</c> shows everything, and <c>plain</c> nothing.</summary>
-public sealed class Desk : ApiApplication
+public class Desk : ApiApplication
 {
     public static AgentContract<Line, Shop.Reply> Assistant { get; } = new("assistant");
 

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 
 namespace Coordination.Api;
@@ -68,10 +69,16 @@ internal static class UiMessage
         var part = new UiPart.Tool(id, tool.Name, tool.Arguments?.GetRawText() ?? "{}");
         return tool.Outcome?.Status switch
         {
-            "succeeded" => part with { Output = tool.Result?.GetRawText() ?? "null" },
+            "succeeded" => part with { Output = OutputOf(tool.Result) },
             "failed" => part with { Error = "The call has failed." },
             _ when !hasEnded => part,
             _ => part with { Error = tool.Tries == 0 ? "The call was not made." : "The call has no result." },
         };
     }
+
+    /// <summary>An SDK sends a tool's result to its model as a string. The page gets the object or array in it.</summary>
+    private static string OutputOf(JsonElement? result) =>
+        result?.AsString() is ['{' or '[', ..] text && UntrustedJson.Parse(Encoding.UTF8.GetBytes(text)) is { } value
+            ? value.GetRawText()
+            : result?.GetRawText() ?? "null";
 }

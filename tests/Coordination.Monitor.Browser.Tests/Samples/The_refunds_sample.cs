@@ -120,7 +120,7 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
         {
             await Expect(tab.Locator(".assistant p").Last).ToContainTextAsync("three working days.");
             await Expect(tab.Locator(".approval")).ToContainTextAsync("Approved");
-            await Expect(tab.Locator(".tool")).ToContainTextAsync(["espresso grinder", "paidCents"]);
+            await Expect(tab.Locator(".tool")).ToContainTextAsync(["espresso grinder", """{"paidCents":14900}"""]);
             await Expect(tab.GetByAltText("grinder.png")).ToBeVisibleAsync();
         }
         await SaveAsync(second, "refunds-second-tab");

@@ -1,0 +1,60 @@
+using Coordination.Hosting;
+using Coordination.Persistence;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.Api.Tests;
+
+/// <summary>Repeats on PostgreSQL and RabbitMQ the tests whose routes have statements of their own.</summary>
+[Trait("needs", "servers")]
+public sealed class A_chat_on_servers(A_chat_on_servers.Servers desk, Shop shop, ChatPage page, A_shop_s_chat.SecondTab second)
+    : IClassFixture<A_chat_on_servers.Servers>,
+        IClassFixture<ChatPage>,
+        IClassFixture<A_shop_s_chat.SecondTab>
+{
+    private readonly A_shop_s_chat chat = new(desk, page, second);
+
+    [Fact]
+    public Task Streams_its_parts() => chat.Streams_what_its_entry_lists_and_has_the_same_after_a_reload();
+
+    [Fact]
+    public Task Stores_its_answers() => chat.Shows_a_second_tab_the_answer_that_has_counted();
+
+    [Fact]
+    public Task Is_listed() => chat.Lists_only_the_caller_s_chats();
+
+    [Fact]
+    public Task Is_edited() => chat.Regenerates_and_edits_without_the_history_and_the_state_of_the_dropped_turns();
+
+    [Fact]
+    public Task Keeps_a_turn_whose_child_run_has_acted() => chat.Keeps_a_turn_that_has_acted_or_is_open(">pay", "has acted");
+
+    [Fact]
+    public Task Lists_its_A2A_tasks() => new A_general_A2A_client(desk).Lists_its_tasks_by_state_and_page_as_in_section_3_1_4();
+
+    [Fact]
+    public Task Stores_its_idempotency_keys() =>
+        new The_edges_of_a_request(desk, shop).A_key_identifies_a_turn_and_keeps_a_repeated_deletion_from_a_new_conversation();
+
+    public sealed class Servers : Desk
+    {
+        private (string Broker, string Database) servers;
+
+        public override async ValueTask InitializeAsync()
+        {
+            var token = TestContext.Current.CancellationToken;
+            servers = (
+                (await (await TestServers.Rabbit(token)).NewVirtualHostAsync(token)).AbsoluteUri,
+                await (await TestServers.Postgres(token)).NewInstallationAsync(token)
+            );
+            await base.InitializeAsync();
+        }
+
+        protected override void ChooseStore(CoordinationOptions coordination) => (coordination.Broker, coordination.Database) = servers;
+
+        protected override async Task StartAsync(CancellationToken cancellationToken)
+        {
+            await App.Services.GetRequiredService<SchemaMigrator>().MigrateAsync(progress: null, cancellationToken);
+            await base.StartAsync(cancellationToken);
+        }
+    }
+}
