@@ -285,6 +285,7 @@ public static class SampleMessages
                 Steps = [classify, refund],
                 DeadlineMs = 3_600_000,
                 InheritDeadline = true,
+                KeepCompleted = true,
                 Calls = new CallLimits { Depth = 5, Runs = 200 },
                 Budget = new RunBudget
                 {
