@@ -88,7 +88,7 @@ internal sealed class ChatReads(ToolConversations conversations, ToolRuns runs, 
         return ([.. page.ExceptBy(dropped, turn => turn.Number)], first.Number > 1 ? first.Number : null);
     }
 
-    /// <summary>Returns the two messages of a turn. That of an open turn is empty, and a resumed stream takes its place.</summary>
+    /// <summary>Returns the user's and the assistant's message. Until the turn ends, the latter is empty and the page gets it from the stream.</summary>
     public async Task<object[]> MessagesAsync(ServedTool tool, StoredTurn turn, CancellationToken cancellationToken)
     {
         var (input, details) = (JsonElement.Parse(turn.Input), new TurnDetails(tool, turn.RunId, units));

@@ -8,7 +8,7 @@ internal static class UiMessage
 {
     public static readonly UiPart StaffWait = new UiPart.Data("data-staff-wait", "staff-wait", "{}");
 
-    /// <summary>Returns the details, and then the text with each answered question at its place.</summary>
+    /// <summary>Returns the tool, reasoning and data parts, and then the text with each answered question inserted where it was asked.</summary>
     public static List<UiPart> Of(IEnumerable<UiPart> details, string text, IEnumerable<TurnAnswer> answers)
     {
         List<UiPart> parts = [.. details];
