@@ -135,7 +135,7 @@ public sealed partial class What_a_team_may_do(Street street)
         var hash = System.Security.Cryptography.SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(string.Concat(TeamGrants.Rights(team))));
 
         (TableRights.Revision, Convert.ToHexStringLower(hash)[..12]).ShouldBe(
-            (5, "6cf16af32377"),
+            (6, "4b2a79432abc"),
             "raise TableRights.Revision, then copy both values"
         );
     }

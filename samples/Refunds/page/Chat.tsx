@@ -56,7 +56,7 @@ export function Chat({ id, token }: { id: string; token: string }) {
             </div>
           ))}
           {isBusy && <p className="note">{isDown ? 'The agent is down. This answer continues when it is back.' : 'Working…'}</p>}
-          {error && !isDown && <p role="alert">{error.message}</p>}
+          {error && !isDown && <p role="alert">{error.cause ? error.message : 'Sorry, that did not work. Please try again.'}</p>}
         </div>
       </div>
       <form action={form => sendWithPhoto(String(form.get('text')))}>

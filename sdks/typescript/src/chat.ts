@@ -32,12 +32,19 @@ export function isConnectionError(error: Error | undefined): boolean {
   return error instanceof TypeError || error?.message.endsWith('so resume the stream.') === true
 }
 
-/** The `fetch` for a chat's transport. It reports a stream that a proxy has cut, and a proxy's own errors, as a lost connection. */
+/**
+ * The `fetch` for a chat's transport. It reports a stream that a proxy has cut, and a proxy's own errors, as a lost connection. A refusal
+ * becomes an error whose message is the reason, and whose `cause` is the whole problem with its `code`.
+ */
 export async function chatFetch(...request: Parameters<typeof fetch>): Promise<Response> {
   const response = await fetch(...request)
   if ([502, 503, 504].includes(response.status)) {
     await response.body?.cancel()
     throw new TypeError(`The network request got HTTP ${response.status}.`)
+  }
+  if (response.headers.get('Content-Type')?.startsWith('application/problem+json')) {
+    const problem = (await response.json()) as { detail?: string }
+    throw new Error(problem.detail ?? `The request got HTTP ${response.status}.`, { cause: problem })
   }
   if (!response.body || !response.headers.get('Content-Type')?.startsWith('text/event-stream')) return response
   const decoder = new TextDecoder()

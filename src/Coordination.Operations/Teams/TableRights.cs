@@ -11,7 +11,7 @@ namespace Coordination.Operations;
 internal static class TableRights
 {
     /// <summary>Raise this with every change of <see cref="All"/>: <c>migrate</c> renews the teams that have a lower revision.</summary>
-    public const int Revision = 5;
+    public const int Revision = 6;
 
     private const string Own = "written_by = CAST(SESSION_USER AS text)";
 

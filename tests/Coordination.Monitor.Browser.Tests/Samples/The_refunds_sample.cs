@@ -96,7 +96,7 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
         await StartAsync();
         using var nginx = new Nginx(folder.FullName, port, apiPort);
         await Eventually.Until(() => File.Exists(Path.Combine(folder.FullName, "nginx.pid")), Patience, "nginx");
-        var (first, second) = (await OpenAsync($"http://127.0.0.1:{nginx.Port}/"), await profile!.NewPageAsync());
+        var first = await OpenAsync($"http://127.0.0.1:{nginx.Port}/");
         await first
             .GetByLabel("Photo")
             .SetInputFilesAsync(
@@ -104,11 +104,13 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
                 {
                     Name = "grinder.png",
                     MimeType = "image/png",
-                    Buffer = await first.Locator("h1").ScreenshotAsync(),
+                    Buffer = await File.ReadAllBytesAsync(Path.Combine(ManualBlock.Root, "src/icon.png")),
                 }
             );
         await SayAsync(first, "Order 1042 arrived broken.");
-        await second.GotoAsync(first.Url);
+        var second = await OpenAsync(first.Url);
+        // A tab in the background may draw no frames, and a click waits for two.
+        await first.BringToFrontAsync();
         await Expect(first.Locator(".assistant")).ToContainTextAsync("Thank you for the photo");
 
         await Button(first, "Kill the agent").ClickAsync();
