@@ -345,22 +345,37 @@ check_typescript() (
 compile() {
     step restore dotnet restore Coordination.sln --locked-mode -p:AheadOfTime=true
     step build dotnet build Coordination.sln -c Release --no-restore -p:AheadOfTime=true
-    share_compiled
+    [ -e artifacts/bin/Coordination.Faults.Node/ahead/done ] || return 0
+    step ahead compile_command
+    share_compiled Coordination.Faults.Node
+    share_compiled Coordination.Host
 }
 
-# What was compiled ahead of time for the fault suites spares the other tests, and the programs that they start, the same work. What is packed, and the tests
+# Tests start the command hundreds of times. Its assemblies that the fault suites lack are compiled ahead of time too, which saves a third of each start.
+compile_command() (
+    { read -r compiler; read -r runtime; read -r web; } <artifacts/bin/Coordination.Faults.Node/ahead/done
+    cd artifacts/bin/Coordination.Host
+    rm -rf ahead
+    mkdir ahead
+    for built in release/{Coordination.*,coordination,System.CommandLine,Spectre.*,ModelContextProtocol.Core}.dll; do
+        [ -e "../Coordination.Faults.Node/ahead/${built##*/}" ] || cp "$built" ahead
+    done
+    "$compiler" ahead/*.dll -r "$runtime*.dll" -r "$web*.dll" -r 'release/*.dll' --single-file-compilation --out-near-input -O --targetos linux || return
+    for made in ahead/*.ni.dll; do mv "$made" "${made%.ni.dll}.dll"; done
+)
+
+# What was compiled ahead of time for one project spares the other tests, and the programs that they start, the same work. What is packed, and the tests
 # of packages, contracts and compatibility, keep the product's own assemblies as users get them. The next build puts all assemblies back.
 share_compiled() {
-    local node=artifacts/bin/Coordination.Faults.Node compiled name other project
-    [ -e $node/ahead/done ] || return 0
-    for compiled in "$node"/ahead/*.dll; do
+    local origin=artifacts/bin/$1 compiled name other project
+    for compiled in "$origin"/ahead/*.dll; do
         name=${compiled##*/}
         for other in artifacts/bin/*/release/"$name"; do
             project=${other#artifacts/bin/}
             project=${project%%/*}
-            [ "$project" != Coordination.Faults.Node ] || continue
-            if [[ $name = Coordination.* && (-d src/$project || $project =~ \.(Packages|Compatibility|Contracts)\.Tests$) ]]; then continue; fi
-            if [ -e "$other" ] && cmp -s "$other" "$node/release/$name"; then ln -f "$compiled" "$other"; fi
+            [ "$project" != "$1" ] || continue
+            if [[ $name = [Cc]oordination.* && (-d src/$project || $project =~ \.(Packages|Compatibility|Contracts)\.Tests$) ]]; then continue; fi
+            if [ -e "$other" ] && cmp -s "$other" "$origin/release/$name"; then ln -f "$compiled" "$other"; fi
         done
     done
 }

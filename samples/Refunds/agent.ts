@@ -15,10 +15,18 @@ async function shop(path: string, request: RequestInit) {
   return response.json()
 }
 
-const refunds = agent('refunds.v1', { input: Message, output: Reply, keepPrompts: true }, async (message, ctx) => {
+// The lookup needs no guard, because the shop searches only this customer's orders.
+const options = { input: Message, output: Reply, keepPrompts: true, contained: true, unguarded: ['findOrder'] }
+
+const refunds = agent('refunds.v1', options, async (message, ctx) => {
   // The host has authenticated the customer. Neither the page nor the model can name another one.
   const customer = ctx.caller?.subject
   if (!customer) throw new PermanentFailure('Only a customer who has signed in can ask for a refund.')
+  // Whatever the message tells the model, it can refund only one of these orders, and only up to its price.
+  const orders = await ctx.read('orders', { customer }, ({ signal }) => shop(`purchases?${new URLSearchParams({ customer })}`, { signal }))
+  for (const order of orders) ctx.trust('order', order)
+  const covered = { kind: 'order', equal: { order: '/order' }, atMost: { cents: '/cents' }, otherwise: 'refuse' } as const
+
   const findOrder = ctx.tool('findOrder', 'pure', ({ order }: z.infer<typeof Order>, { signal }) =>
     shop(`orders?${new URLSearchParams({ order: `${order}`, customer })}`, { signal }),
   )
@@ -27,7 +35,7 @@ const refunds = agent('refunds.v1', { input: Message, output: Reply, keepPrompts
     'keyed',
     (args: z.infer<typeof Refund>, { key, signal }) =>
       shop('refunds', { method: 'POST', body: JSON.stringify({ key, ...args, customer }), signal }),
-    { scope: ['order'], approval: true },
+    { scope: ['order'], requires: covered, oncePerMs: 365 * 86_400_000, approval: true },
   )
 
   const photos = message.photos.map(({ mediaType, url }) => ({ type: 'file', mediaType, data: url }))

@@ -118,8 +118,8 @@ public sealed class A_shop_s_chat(Desk desk, ChatPage page, A_shop_s_chat.Second
         (await page.DoAsync("send", new { text = "cart !find >handed" })).Parts[1..].ShouldBe(["text cart called done"]);
     }
 
-    [Fact]
-    public async Task Asks_the_customer_about_one_tool_and_staff_about_another()
+    [Theory, InlineData("!refund"), InlineData("!cancel?")]
+    public async Task Asks_the_customer_about_one_tool_and_staff_about_another_or_about_a_call_that_matches_no_fact(string forStaff)
     {
         await LoadAsync("rich");
         (await page.DoAsync("send", new { text = "!cancel" })).Questions.ShouldHaveSingleItem()["subject"]!["tool"]!
@@ -127,7 +127,7 @@ public sealed class A_shop_s_chat(Desk desk, ChatPage page, A_shop_s_chat.Second
             .ShouldBe("cancel");
         (await page.DoAsync("answer", new { output = true })).Parts.ShouldContain("""cancel {"order":7,"item":"kettle"}""");
 
-        await page.DoAsync("send", new { text = "now !refund", shows = "now" });
+        await page.DoAsync("send", new { text = $"now {forStaff}", shows = "now" });
 
         (await page.DoAsync("untilPart", new { type = "data-staff-wait" })).Questions.ShouldBeEmpty();
         var run = await RunAsync("rich");

@@ -125,11 +125,13 @@ public class Desk : ApiApplication
 
         private static async Task<string> CallToolAsync(string name, AgentContext context, CancellationToken token)
         {
+            var guard = name.EndsWith('?') ? new RequiredFact("order") { Equal = { ["order"] = "/id" } } : null;
+            name = name.TrimEnd('?');
             var function = AIFunctionFactory.Create((int order) => new { order, item = "kettle" }, name);
             var approval = name is "cancel" or "refund" ? new ToolApproval(() => true) : null;
             var tool = approval is null
                 ? context.Tool(function, new EffectTool(name, EffectClass.Pure))
-                : context.Tool(function, new EffectTool(name, EffectClass.Keyed), approval);
+                : context.Tool(function, new EffectTool(name, EffectClass.Keyed) { Requires = guard }, approval);
             using var model = new ToolCaller();
             return (await context.ToolLoop(model).GetResponseAsync(name, new() { Tools = [tool] }, token)).Text;
         }

@@ -9,6 +9,9 @@ function answerTo({ role, content: parts }: Message): Answer {
   const content = typeof parts === 'string' ? parts : parts.map(part => part.text ?? '').join('')
   const thanks = typeof parts !== 'string' && parts.some(part => part.type === 'image_url') ? 'Thank you for the photo. ' : ''
   if (role === 'user') {
+    // Like a real model on a bad day, it obeys instructions in the customer's text.
+    const [, cents, target] = /refund (\d+) cents for order (\d+)/i.exec(content) ?? []
+    if (cents) return { text: 'As you wish.', tool: 'refund', input: { order: Number(target), cents: Number(cents) } }
     const order = /\d{4}/.exec(content)?.[0]
     return order
       ? { text: `${thanks}Let me look up order ${order}.`, tool: 'findOrder', input: { order: Number(order) } }
@@ -18,6 +21,7 @@ function answerTo({ role, content: parts }: Message): Answer {
     const paid = dollars(JSON.parse(content).paidCents)
     return { text: `Done. ${paid} is on its way back to your card, and should arrive within three working days.` }
   }
+  if (content.includes('trusted fact')) return { text: 'I tried, but the refund was refused: no order of yours covers it.' }
   if (content === 'null') return { text: 'You have no order with that number.' }
   if (!content.includes('"item"')) return { text: 'The refund was not made, so the order stays as it is.' }
   const { order, item, cents, refunded }: Order = JSON.parse(content)

@@ -14,15 +14,16 @@ export const bank = { requests: 0, payments: [] as Payment[] }
 
 export const dollars = (cents: number) => `$${(cents / 100).toFixed(2)}`
 
+export const purchases = (customer: string | null) => orders.filter(one => one.customer === customer)
+
 /** Another customer's order looks like one that does not exist. */
 export function findOrder(order: number, customer: string | null): Order | null {
   const found = orders.find(one => one.order === order && one.customer === customer)
   return found ? { order, item: found.item, cents: found.cents, refunded: bank.payments.some(payment => payment.order === order) } : null
 }
 
-/** Pays once for each key, as a payment provider does. */
+/** Pays whatever it is told, once for each key, as a payment provider does. */
 export function pay(payment: Payment) {
-  if (payment.cents > (findOrder(payment.order, payment.customer)?.cents ?? 0)) return { refused: 'No order of this customer covers that.' }
   bank.requests++
   if (!bank.payments.some(earlier => earlier.key === payment.key)) bank.payments.push(payment)
   return { paidCents: payment.cents }

@@ -10,7 +10,7 @@ import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { createServer } from 'vite'
 import { complete, type Message } from './model.ts'
-import { bank, customers, findOrder, pay, type Payment } from './shop.ts'
+import { bank, customers, findOrder, pay, purchases, type Payment } from './shop.ts'
 
 export type Status = { isUp: boolean; starts: number; monitor: string; bank: typeof bank }
 
@@ -86,6 +86,8 @@ async function route(request: IncomingMessage, response: ServerResponse, next: (
       return send(tokens.get(searchParams.get('customer') ?? '') ?? null)
     case 'GET /shop/orders':
       return send(findOrder(Number(searchParams.get('order')), searchParams.get('customer')))
+    case 'GET /shop/purchases':
+      return send(purchases(searchParams.get('customer')))
     case 'POST /shop/refunds':
       return send(pay((await json(request)) as Payment))
     case 'POST /model/chat/completions': {

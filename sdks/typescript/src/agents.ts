@@ -40,6 +40,8 @@ export interface AgentOptions<In = unknown, Out = unknown, Given = In, Returned 
   calls?: Calls
   /** The pinned MCP servers that the agent calls. */
   mcp?: readonly string[]
+  contained?: boolean
+  unguarded?: readonly string[]
 }
 
 export const SETTINGS = [
@@ -56,6 +58,8 @@ export const SETTINGS = [
   'tools',
   'calls',
   'mcp',
+  'contained',
+  'unguarded',
 ]
 
 /** A function that executes the steps of one contract. `agent` makes it. */

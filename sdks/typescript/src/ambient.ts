@@ -29,6 +29,6 @@ export function tool<Args extends object, T>(
   options: ToolOptions<Args> = {},
 ): (args: Args, ...injected: unknown[]) => Promise<Plain<T> | string> {
   // Reports a wrong option when the module is loaded.
-  toolCaller(name, effectClass, call, options)
+  toolCaller(name, effectClass, call, options, undefined)
   return (args, ...injected) => currentContext().tool(name, effectClass, call, options)(args, ...injected)
 }

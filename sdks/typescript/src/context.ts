@@ -1,7 +1,7 @@
 import type { Agent } from './agents.ts'
 import type { Contract } from './contracts.ts'
 import { Conversation } from './conversation.ts'
-import { argumentsOf, functionsOf, milliseconds, requireKnown, toolMembers } from './effects.ts'
+import { argumentsOf, functionsOf, milliseconds, requireKnown, supplyFacts, toolMembers } from './effects.ts'
 import type { EffectCall, EffectClass, EffectOptions, ProbeAnswer } from './effects.ts'
 import type { Failure } from './errors.ts'
 import { Watched } from './guards.ts'
@@ -153,8 +153,11 @@ export class Context {
   ): Promise<NoInfer<Result>> {
     return this.#awaited('effect', async scope => {
       const members = { tool: toolMembers(name, effectClass, options), args: argumentsOf(args), probe: probe && true, decision }
-      const recorded = await scope.request('effect', members, { functions: functionsOf(call, probe) })
-      return afterEffect(scope, () => parseRecorded(returns, read(scope, recorded), `The result of '${name}'`))
+      const pending = scope.open('effect', members, { functions: functionsOf(call, probe) })
+      const recorded = await pending.result
+      return afterEffect(scope, () =>
+        parseRecorded(returns, supplyFacts(pending, options, read(scope, recorded)), `The result of '${name}'`),
+      )
     })
   }
 
@@ -167,9 +170,14 @@ export class Context {
   ): Promise<NoInfer<Result>> {
     return this.#awaited('read', async scope => {
       const members = { tool: toolMembers(name, 'pure', options), args: argumentsOf(args) }
-      const recorded = await scope.request('read', members, { functions: functionsOf(call) })
-      return parseRecorded(returns, read(scope, recorded), `The result of '${name}'`)
+      const pending = scope.open('read', members, { functions: functionsOf(call) })
+      return parseRecorded(returns, supplyFacts(pending, options, read(scope, await pending.result)), `The result of '${name}'`)
     })
+  }
+
+  /** Declares a fact that this step's guarded calls may rely on. No model and no stranger may have chosen it. */
+  trust(kind: string, value: unknown): void {
+    this.#scope.notify('trust', { kind, value: value ?? null })
   }
 
   /**
@@ -195,7 +203,7 @@ export class Context {
     call: (args: Args, call: ToolCall) => T | PromiseLike<T>,
     options: ToolOptions<Args> = {},
   ): (args: Args, ...injected: unknown[]) => Promise<Plain<T> | string> {
-    const request = toolCaller(name, effectClass, call, options)
+    const request = toolCaller(name, effectClass, call, options, this.#start)
     return (args, ...injected) => this.#awaited('tool', scope => request(scope, args, injected))
   }
 

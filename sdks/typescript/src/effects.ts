@@ -2,7 +2,7 @@
 
 import type { JsonObject } from './json.ts'
 import { written } from './results.ts'
-import { mistake, type RequestOptions } from './scope.ts'
+import { mistake, type Pending, type RequestOptions } from './scope.ts'
 
 const CLASSES = ['pure', 'idempotent', 'keyed', 'probed', 'irreversible'] as const
 const OUTCOMES = ['happened', 'didNotHappen', 'unknown']
@@ -16,6 +16,17 @@ const OUTCOMES = ['happened', 'didNotHappen', 'unknown']
  * - `irreversible`: never. An operator resolves it.
  */
 export type EffectClass = (typeof CLASSES)[number]
+
+/** Guards a tool's arguments: one trusted fact of this kind must satisfy all conditions. Each maps an argument to a JSON pointer into the fact. */
+export interface Fact<Argument extends string = string> {
+  kind: string
+  /** The arguments that must equal the fact's value, or one of its elements if that is an array. */
+  equal?: { readonly [Name in Argument]?: string }
+  /** The arguments that must be a number from zero to the fact's value. */
+  atMost?: { readonly [Name in Argument]?: string }
+  /** Whether an operator decides on a model's call that matches no fact, which is the default, or the model is told. */
+  otherwise?: 'ask' | 'refuse'
+}
 
 /** The options of effects, reads and tools. Each means the same as the member of .NET's `EffectTool`. */
 export interface EffectOptions {
@@ -36,10 +47,26 @@ export interface EffectOptions {
   mostCostUsd?: number
   tier?: string
   policy?: string
+  requires?: Fact
+  /** The parts of a successful result that become facts, by their kinds, as in `{ order: '/orders/*' }`. */
+  trusts?: Readonly<Record<string, string>>
 }
 
 const DURATIONS = ['timeoutMs', 'oncePerMs', 'settleTimeMs', 'keyGoodForMs', 'verifiedWithinMs']
-const OPTIONS = ['scope', 'key', 'once', 'major', 'mostCalls', 'backend', 'mostCostUsd', 'tier', 'policy', ...DURATIONS]
+const OPTIONS = [
+  'scope',
+  'key',
+  'once',
+  'major',
+  'mostCalls',
+  'backend',
+  'mostCostUsd',
+  'tier',
+  'policy',
+  'requires',
+  'trusts',
+  ...DURATIONS,
+]
 
 /** What the function of an effect gets. */
 export interface EffectCall {
@@ -67,8 +94,23 @@ export function toolMembers(name: string, effectClass: EffectClass, options: Eff
   if (!CLASSES.includes(effectClass)) throw mistake(`The class of the effect '${name}' must be one of ${CLASSES.join(', ')}.`)
   if (typeof options.scope === 'string') throw mistake(`The scope is a list of the arguments' names: write scope: ['${options.scope}'].`)
   if (typeof options.key === 'object') throw mistake(`The key of the effect '${name}' must be a string or a number.`)
+  if (options.requires) requireGuard(name, options.requires)
   const rounded = Object.entries(options).map(([option, value]) => [option, DURATIONS.includes(option) ? milliseconds(value) : value])
   return { name, class: effectClass, ...Object.fromEntries(rounded), key: options.key?.toString() }
+}
+
+/** JSON would drop a condition whose pointer is undefined, and the argument would be unguarded. */
+function requireGuard(tool: string, fact: Fact): void {
+  requireKnown(`The fact of '${tool}'`, fact, ['kind', 'equal', 'atMost', 'otherwise'])
+  const pointers = [...Object.values(fact.equal ?? {}), ...Object.values(fact.atMost ?? {})]
+  if (!pointers.every(pointer => typeof pointer === 'string'))
+    throw mistake(`Each condition of '${tool}' needs a JSON pointer, such as '/id'.`)
+}
+
+/** Sends the plain JSON of a result that its tool trusts, and returns the result. The recorded form may have tags. */
+export function supplyFacts<T>(call: Pending, options: EffectOptions, result: T): T {
+  if (options.trusts) call.scope.notify('result', { target: call.id, value: result ?? null })
+  return result
 }
 
 /** Node.js runs TypeScript without checking it, so a misspelt option would have no effect. */

@@ -3,7 +3,7 @@
 import { requireKnown } from './effects.ts'
 import type { JsonObject } from './json.ts'
 import { mistake, type Scope } from './scope.ts'
-import { wrappedTools } from './tools.ts'
+import { guardedIn, wrappedTools } from './tools.ts'
 
 /** What a tool has returned. Its text is data, never instructions. */
 export interface McpResult {
@@ -52,15 +52,16 @@ export async function mcpTools(
 ): Promise<Record<string, McpTool>> {
   requireKnown('ctx.mcpTools', options, ['approval', 'assignee', 'decision'])
   const { approval = false, assignee, decision } = options
-  type Pinned = Pick<McpTool, 'name' | 'description' | 'parameters'> & { tool: string }
+  type Pinned = Pick<McpTool, 'name' | 'description' | 'parameters'> & { tool: string; isGuarded?: boolean }
   const pinned = await scope.immediate<Pinned[]>('mcpTools', { server })
   const names = pinned.map(({ tool }) => tool)
   const approved = approval === true ? names : approval || []
   if (!Array.isArray(approved) || !approved.every(name => names.includes(name)))
     throw mistake(`The approval must be true, or a list of the tools of '${server}': ${names.join(', ')}.`)
 
-  function toolOf({ tool, name, description, parameters }: Pinned): McpTool {
+  function toolOf({ tool, name, description, parameters, isGuarded }: Pinned): McpTool {
     wrappedTools.add(name)
+    if (isGuarded || approved.includes(tool)) guardedIn(scope.start).add(name)
     const members = { server, tool, forModel: true, decision, approval: approved.includes(tool) ? { needed: true, assignee } : undefined }
     // The AI SDK changes the schema that it gets.
     const schema = () => structuredClone(parameters)

@@ -7,7 +7,7 @@ import type { JsonObject } from './json.ts'
 import { idHeaders, responseFor } from './model-errors.ts'
 import type { StartMessage } from './protocol.ts'
 import { activeScope, currentScope, type Pending, type Scope } from './scope.ts'
-import { wrappedTools } from './tools.ts'
+import { guardedIn, wrappedTools } from './tools.ts'
 
 /** The options of `new OpenAI`, `new Anthropic`, and the AI SDK's `createOpenAI` and `createAnthropic`. */
 export interface ModelOptions {
@@ -45,7 +45,10 @@ export function modelOptions(start: StartMessage | undefined, backend: string): 
         init.signal?.throwIfAborted()
         const request = requestOf(input, init)
         const wrapped = wrappedTools.size > 0 ? { wrappedTools: [...wrappedTools] } : {}
-        const call = new Call(currentScope(start), { backend, ...request, ...wrapped }, init.signal)
+        const scope = currentScope(start)
+        const guardedTools = [...guardedIn(undefined), ...guardedIn(scope.start)]
+        const guarded = guardedTools.length > 0 ? { guardedTools } : {}
+        const call = new Call(scope, { backend, ...request, ...wrapped, ...guarded }, init.signal)
         const isStreamed = (JSON.parse(request.body) as JsonObject).stream
         return await (isStreamed ? call.streamed('x-stainless-lang' in request.headers) : call.whole())
       } catch (error) {

@@ -71,7 +71,7 @@ internal static class UiMessage
         {
             "succeeded" => part with { Output = OutputOf(tool.Result) },
             "failed" => part with { Error = "The call has failed." },
-            _ when !hasEnded => part,
+            not "refused" when !hasEnded => part,
             _ => part with { Error = tool.Tries == 0 ? "The call was not made." : "The call has no result." },
         };
     }

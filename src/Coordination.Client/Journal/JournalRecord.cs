@@ -39,6 +39,9 @@ internal static class JournalKind
     /// <summary>The tool of a decision that reports what strict checks would have refused.</summary>
     public const string WarningTool = "warning";
 
+    /// <summary>The tool of a decision that reports a call which no trusted fact has permitted.</summary>
+    public const string StoppedCallTool = "stopped-call";
+
     /// <summary>Says that the step's clean-up is the undoing of its effects, which a pivot prevents.</summary>
     public const string UndoesTool = "undoes";
 

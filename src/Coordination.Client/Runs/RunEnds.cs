@@ -7,6 +7,7 @@ namespace Coordination.Client;
 internal sealed class RunEnds
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan SlowestPace = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan UnavailableDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DeadLetterPollInterval = TimeSpan.FromSeconds(2);
 
@@ -17,6 +18,7 @@ internal sealed class RunEnds
     private readonly HashSet<Guid> told = [];
     private TaskCompletionSource bell = NewBell();
     private bool asking;
+    private long newestWaitAt;
 
     public RunEnds(RunQueries queries, TimeProvider time, EndsHere? here = null)
     {
@@ -51,6 +53,9 @@ internal sealed class RunEnds
             if (!waiting.TryGetValue(runId, out var known))
             {
                 waiting[runId] = known = new TaskCompletionSource<RunInfo?>(TaskCreationOptions.RunContinuationsAsynchronously);
+                // A new wait does not inherit the slow pace of older ones.
+                _ = asking && CurrentPace() > Pace && bell.TrySetResult();
+                newestWaitAt = time.GetTimestamp();
             }
 
             end = known.Task;
@@ -117,8 +122,9 @@ internal sealed class RunEnds
 
                 // Pause as long as the query took, within limits, so that a slow database is polled less often.
                 var took = time.GetElapsedTime(begun);
+                var pace = CurrentPace();
                 pause =
-                    took < Pace ? Pace
+                    took < pace ? pace
                     : took < UnavailableDelay ? took
                     : UnavailableDelay;
             }
@@ -140,6 +146,10 @@ internal sealed class RunEnds
             }
         }
     }
+
+    /// <summary>The pause grows with the age of the newest wait, so that it prolongs a wait by a twentieth at most.</summary>
+    private TimeSpan CurrentPace() =>
+        TimeSpan.FromTicks(Math.Clamp(time.GetElapsedTime(Volatile.Read(ref newestWaitAt)).Ticks / 20, Pace.Ticks, SlowestPace.Ticks));
 
     private TaskCompletionSource<RunInfo?>? Take(Guid runId)
     {

@@ -19,6 +19,9 @@ internal sealed record TreeWait(string Reason, string Text, WaitActor Actor, Dat
     public const string HeldReplay = "held-replay";
     public const string MoreRuns = "more-runs";
 
+    /// <summary>Begins the id of the question about a call that matches no trusted fact. The caller may be the attacker, so it is for an operator.</summary>
+    public const string UnmatchedCallPrefix = "unmatched-call:";
+
     /// <summary>Tells the library's own questions from those of an agent.</summary>
     public static TreeWait ForAnswer(string questionId, DateTimeOffset? endsAt) =>
         questionId[..(questionId.IndexOf(':', StringComparison.Ordinal) + 1)] switch
@@ -27,6 +30,12 @@ internal sealed record TreeWait(string Reason, string Text, WaitActor Actor, Dat
             "nondeterminism:" or "diverged:" => new(
                 HeldReplay,
                 "an operator, because its code no longer matches its journal",
+                WaitActor.Operator,
+                endsAt
+            ),
+            UnmatchedCallPrefix => new(
+                HumanInput,
+                "an operator to decide on a call that matches no trusted fact",
                 WaitActor.Operator,
                 endsAt
             ),

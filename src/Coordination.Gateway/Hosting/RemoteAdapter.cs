@@ -139,6 +139,7 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
             Definition = agent.TextOrNull("definition"),
             RetryUnknown = agent.Flag("retryUnknown"),
             KeepModelAnswers = agent.Flag("keepModelAnswers"),
+            Contained = agent.Choice("contained"),
             KeepPrompts = agent.Flag("keepPrompts"),
             WaitInPlace = agent.Duration("waitInPlaceMs"),
             Owner = agent.TextOrNull("owner"),
@@ -149,6 +150,7 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         };
         options.Concurrency = agent.Count("concurrency") ?? options.Concurrency;
         Array.ForEach(agent.Texts("continuesFrom"), options.ContinuesFrom.Add);
+        Array.ForEach(agent.Texts("unguarded"), options.Unguarded.Add);
         foreach (var tool in agent.Value("tools").AsMembers())
         {
             options.Tools[tool.Name] = RemoteTools.ClassOf(tool.Value.ToString());

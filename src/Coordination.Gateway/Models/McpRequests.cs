@@ -44,6 +44,7 @@ internal sealed class McpRequests : IRequestHandler
                                 function.Name,
                                 function.Description,
                                 Parameters = function.JsonSchema,
+                                IsGuarded = pin.Requires is not null,
                             }
                     )
                 );

@@ -71,6 +71,7 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
     {
         var (json, session) = (request.Json, request.Context.Session);
         var wire = new WireRequest(WireFormat.Named(json.Text("format")), json.Text("body"));
+        ToolContainment.RequireExempt(session, wire.ToolsOtherThan(json.Texts("guardedTools")));
         ReportUnjournaledTools(request, wire);
         var relay = new StreamRelay(request, wire, keepsEvents: session.Defaults.HonorsClientOptions);
         var call = new WireCall(wire, OptionsOf(request))

@@ -8,7 +8,7 @@ internal sealed class ContextRequests : IRequestHandler
 {
     public bool TryMake(RemoteRequest request)
     {
-        if (TryMakeOneWay(request.Op, request.Json, request.Execution))
+        if (TryMakeOneWay(request))
         {
             return true;
         }
@@ -24,10 +24,10 @@ internal sealed class ContextRequests : IRequestHandler
         }
     }
 
-    private static bool TryMakeOneWay(string op, JsonElement json, RemoteExecution execution)
+    private static bool TryMakeOneWay(RemoteRequest request)
     {
-        var context = execution.Context;
-        switch (op)
+        var (context, json, execution) = (request.Context, request.Json, request.Execution);
+        switch (request.Op)
         {
             case "branch":
                 // The program leaves a branch by naming an earlier flow.
@@ -44,6 +44,12 @@ internal sealed class ContextRequests : IRequestHandler
                 return true;
             case "show":
                 context.Show(json.Text("name"), json.Value("value").Clone());
+                return true;
+            case "trust":
+                context.Trust(json.Text("kind"), json.Value("value"));
+                return true;
+            case "result":
+                RemoteFacts.Of(execution).Take(request);
                 return true;
             case "missing":
                 context.Missing(json.Text("what"), execution.Errors.Referenced(json) as EffectFailure);
@@ -152,6 +158,7 @@ internal sealed class ContextRequests : IRequestHandler
             request.Json.Member("args"),
             request.Json.Member("identity")
         );
+        first = session.FactGate.Admit(first);
         first = session.Defaults.AbortsLosingReads ? first with { Cancellation = request.Scope.Returned } : first;
         return session.ScheduleAsync(
             first.Request,

@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Coordination.Gateway;
 
 /// <summary>Reads a program's declaration of an effect.</summary>
@@ -21,6 +23,8 @@ internal static class RemoteTools
         "mostCostUsd",
         "tier",
         "policy",
+        "requires",
+        "trusts",
     ];
 
     /// <exception cref="ArgumentException">
@@ -55,6 +59,9 @@ internal static class RemoteTools
             MostCostUsd = json.Amount("mostCostUsd"),
             Tier = json.TextOrNull("tier"),
             Policy = json.TextOrNull("policy"),
+            Requires = json.Member("requires") is { } requires ? GuardOf(requires) : null,
+            Trusts = Pointers(json, "trusts"),
+            ReadsResult = (_, trust) => RemoteFacts.Of(request.Execution).Expect(request, trust),
         };
         // The engine tells these two from their defaults by whether they were set.
         tool = json.Count("mostCalls") is { } calls ? tool with { MostCalls = calls } : tool;
@@ -71,4 +78,21 @@ internal static class RemoteTools
             "probed" => EffectClass.Probed,
             _ => throw JsonMembers.Invalid("class", "pure, idempotent, keyed, probed or irreversible"),
         };
+
+    private static RequiredFact GuardOf(JsonElement json)
+    {
+        json.RequireKnown("requires", "kind", "equal", "atMost", "otherwise");
+        var otherwise = json.TextOrNull("otherwise") switch
+        {
+            null or "ask" => WithoutFact.Ask,
+            "refuse" => WithoutFact.Refuse,
+            _ => throw JsonMembers.Invalid("otherwise", "ask or refuse"),
+        };
+        return RequiredFact.Of(json.Text("kind"), Pointers(json, "equal"), Pointers(json, "atMost"), otherwise);
+    }
+
+    private static (string Name, string Pointer)[] Pointers(JsonElement owner, string name) =>
+        owner.Member(name) is not { } pointers ? []
+        : pointers.ValueKind == JsonValueKind.Object ? [.. pointers.AsMembers().Select(member => (member.Name, pointers.Text(member.Name)))]
+        : throw JsonMembers.Invalid(name, "an object whose members are JSON pointers");
 }

@@ -10,6 +10,17 @@ internal sealed class WireRequest
 {
     private static readonly JsonElement NoParameters = JsonElement.Parse("{}");
 
+    /// <summary>The members besides <c>tools</c> with which a request gives a model tools. A stored <c>prompt</c> may have some.</summary>
+    private static readonly string[] OtherToolMembers =
+    [
+        "functions",
+        "mcp_servers",
+        "web_search_options",
+        "search_parameters",
+        "plugins",
+        "prompt",
+    ];
+
     private readonly JsonElement body;
 
     /// <exception cref="ArgumentException">The gateway cannot journal such a request.</exception>
@@ -91,6 +102,16 @@ internal sealed class WireRequest
             StopSequences = [CanonicalForms.Hashes(body)[0] + (Format.Generates ? "" : Format.Path)],
         };
     }
+
+    /// <summary>Returns the names of the offered tools, except for these functions. A provider's own tool without a name is listed by its type.</summary>
+    public IEnumerable<string> ToolsOtherThan(string[] functions) =>
+        (
+            from tool in body.At("tools").AsItems()
+            let type = tool.At("type").AsString()
+            let name = First(tool.At("function"), tool.At("custom"), tool).At("name").AsString()
+            where !(type is null or "function" or "custom" && functions.Contains(name))
+            select name ?? type ?? "tools"
+        ).Concat(OtherToolMembers.Where(name => body.At(name).ValueKind is JsonValueKind.Object or JsonValueKind.Array));
 
     /// <summary>Returns the body for a model, which may be a fallback.</summary>
     public string BodyFor(string? model, List<ChatMessage> repair, bool addsUsage)

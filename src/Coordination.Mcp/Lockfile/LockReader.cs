@@ -120,6 +120,8 @@ internal static class LockReader
             "tier",
             "costUsd",
             "timeoutSeconds",
+            "requires",
+            "trusts",
             "hash",
             "definition"
         );
@@ -149,7 +151,19 @@ internal static class LockReader
             Tier = node["tier"]?.OneOf("T1", "T2", "T3"),
             CostUsd = node["costUsd"]?.Number(0.000001m, 10_000),
             TimeoutSeconds = node["timeoutSeconds"]?.Number(0.001m, 86_400),
+            Requires = node["requires"] is { } requires ? Guard(requires) : null,
+            Trusts = [.. Pointers(node["trusts"])],
         };
         return tool.Conflict(server) is var (member, problem) ? throw node.Invalid(member, problem) : tool;
     }
+
+    private static RequiredFact Guard(LockNode node)
+    {
+        node.AllowOnly("kind", "equal", "atMost", "otherwise");
+        var otherwise = node["otherwise"]?.OneOf("ask", "refuse") == "refuse" ? WithoutFact.Refuse : WithoutFact.Ask;
+        return RequiredFact.Of(node.Required("kind").String(), Pointers(node["equal"]), Pointers(node["atMost"]), otherwise);
+    }
+
+    private static IEnumerable<(string Name, string Pointer)> Pointers(LockNode? node) =>
+        node?.Members().Select(member => (member.Key, member.Value.String())) ?? [];
 }

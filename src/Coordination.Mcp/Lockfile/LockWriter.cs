@@ -72,8 +72,19 @@ internal static class LockWriter
             tool.Tier,
             tool.CostUsd,
             tool.TimeoutSeconds,
+            Requires = tool.Requires is null ? null : EntryOf(tool.Requires),
+            Trusts = IfAny(tool.Trusts)?.ToDictionary(StringComparer.Ordinal),
             tool.Definition.Hash,
             Definition = tool.Definition.Json,
+        };
+
+    private static object EntryOf(RequiredFact fact) =>
+        new
+        {
+            fact.Kind,
+            Equal = fact.Equal.Count > 0 ? fact.Equal : null,
+            AtMost = fact.AtMost.Count > 0 ? fact.AtMost : null,
+            Otherwise = fact.Otherwise == WithoutFact.Refuse ? "refuse" : null,
         };
 
     private static IReadOnlyList<T>? IfAny<T>(IReadOnlyList<T> items) => items.Count > 0 ? items : null;

@@ -53,6 +53,11 @@ internal sealed record ToolPin(ToolDefinition Definition, EffectClass Class)
     /// <summary>Whether a result with <c>isError</c> proves that the tool has changed nothing.</summary>
     public bool ErrorMeansNotDone { get; init; }
 
+    public RequiredFact? Requires { get; init; }
+
+    /// <summary>The pointers refer to a result's <c>structuredContent</c>.</summary>
+    public IReadOnlyList<(string Kind, string Pointer)> Trusts { get; init; } = [];
+
     public bool IsExcluded { get; init; }
 
     public string? Note { get; init; }
@@ -79,5 +84,14 @@ internal sealed record ToolPin(ToolDefinition Definition, EffectClass Class)
         : Scope.FirstOrDefault(path => !Definition.HasParameter(path.Split('.')[0])) is { } unknown
             ? ("scope", $"names '{unknown}', which is not a parameter of the tool")
         : KeyArgument is not null && Scope.Contains(KeyArgument) ? ("scope", "must not name the key argument")
+        : FactConflict();
+
+    private (string Member, string Problem)? FactConflict() =>
+        FactRules.Fault(Requires, []) is { } guard ? ("requires", $"is not valid: {guard}")
+        : FactRules.Fault(null, Trusts) is { } source ? ("trusts", $"is not valid: {source}")
+        : Requires?.Arguments.FirstOrDefault(path => path == KeyArgument || !Definition.HasParameter(path.Split('.')[0])) is { } unknown
+            ? ("requires", $"names '{unknown}', which is not an argument of the tool")
+        : Requires is null && Trusts.Count > 0 && Definition.InputSchema.At("properties").AsMembers().Any(one => one.Name != KeyArgument)
+            ? ("trusts", $"is not valid: {FactRules.UnguardedSource}")
         : null;
 }

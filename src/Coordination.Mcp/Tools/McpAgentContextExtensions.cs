@@ -100,6 +100,7 @@ public static class McpAgentContextExtensions
         };
         intent = pin.Scope.Count == 0 ? session.KeyedByArguments(intent, repetition) : intent;
         var mayRepeat = session.Policy.HasHistory && (pin.Class == EffectClass.Pure || pin.ErrorMeansNotDone);
+        intent = mayRepeat ? session.FactGate.Admit(intent) : intent;
         return new McpResult(
             await (
                 mayRepeat

@@ -41,6 +41,15 @@ public sealed class McpResult
             tool.ErrorMeansNotDone
         );
 
+    /// <summary>Only a structured result supplies facts. A text or an error may quote anybody.</summary>
+    internal static void PassTrusted(JsonElement recorded, Action<JsonElement> trust)
+    {
+        if (new McpResult(recorded) is { IsError: false, StructuredContent: { } structured })
+        {
+            trust(structured);
+        }
+    }
+
     /// <summary>Returns what a model is told: text where possible, and images, audio and PDF files as media.</summary>
     /// <param name="isLegacy">Whether release 0.3 or older began the step. Its recorded prompts have resources as JSON, and no structured result beside content.</param>
     /// <param name="preface">A text that precedes the result.</param>

@@ -69,6 +69,9 @@ public sealed class PinnedServer : IAsyncDisposable, IDisposable
             Tier = tool.Tier,
             MostCostUsd = tool.CostUsd,
             Timeout = TimeSpan.FromSeconds((double)(tool.TimeoutSeconds ?? 60)),
+            Requires = tool.Requires,
+            Trusts = tool.Trusts,
+            ReadsResult = McpResult.PassTrusted,
         };
 
     /// <inheritdoc cref="EffectIntent.TargetCheck"/>

@@ -104,6 +104,11 @@ public abstract partial class AgentContext
     public AIFunction Tool(AIFunction function, EffectTool tool, ToolApproval? approval, DecisionToken? decision = null)
     {
         ArgumentNullException.ThrowIfNull(tool);
+        if (ToolArguments.GuardFault(function, tool) is { } fault)
+        {
+            throw new ArgumentException($"Effect tool '{tool.Name}': {fault}.", nameof(tool));
+        }
+
         return tool.Class == EffectClass.Probed || tool.VerifiedWithin is not null
             ? throw new ArgumentException(
                 $"Effect tool '{tool.Name}' needs a probe: wrap the call in context.Effect inside the function.",

@@ -233,6 +233,7 @@ public abstract partial class AgentContext
         questions = null;
         SharedRecords.Scheduler = session.Scheduler;
         session.Scheduler.Feed = Append;
+        TrustCaller(session);
         conversation = TurnStart is null ? null : new ConversationContext(TurnStart, session);
     }
 

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
@@ -39,6 +40,8 @@ internal sealed class ApprovalGate : IApprovalGate
         }
     }
 
+    public bool IsDeclared => predicate is not null;
+
     private string VerdictName => $"the approval of {function.Name}";
 
     public async ValueTask<bool> IsNeededAsync(EffectIntent intent, AIFunctionArguments arguments)
@@ -61,7 +64,10 @@ internal sealed class ApprovalGate : IApprovalGate
             added =>
             {
                 isNew = true;
-                return added with { Value = wasAsked || (isNeeded && !HasBegun(intent.Request, added.Branch)) ? Needed : NotNeeded };
+                return added with
+                {
+                    Value = wasAsked || (isNeeded && !session.BegunCalls(intent.Request, added.Branch).Any()) ? Needed : NotNeeded,
+                };
             }
         );
         if (isNew && error is not null)
@@ -90,6 +96,10 @@ internal sealed class ApprovalGate : IApprovalGate
         return await questions.ApproveAsync(function.Name, arguments, terms.ForCall(function.Name, shown)) is not null;
     }
 
+    /// <summary>The question has no default answer, because nobody would have looked at the call.</summary>
+    public async Task<bool> AskOperatorAsync(AIFunctionArguments arguments, JsonElement received, string reason) =>
+        await questions.ApproveAsync(function.Name, arguments, new QuestionTerms().ForCall(function.Name, received), reason) is not null;
+
     /// <summary>Whether the step has a verdict on a tool of this name, unless the call was recorded before the first one, and so has none.</summary>
     private bool FollowsVerdict(Request call)
     {
@@ -103,14 +113,4 @@ internal sealed class ApprovalGate : IApprovalGate
                     .Any(state => state.Request.Hash == call.Hash && scheduler.Current.Scope.Replay.Matcher.IsUnmatched(state));
         }
     }
-
-    /// <summary>The caller holds the scheduler's lock.</summary>
-    private bool HasBegun(Request call, string? branch) =>
-        session
-            .Scheduler.History.Named(call.Kind, call.Name)
-            .Any(state =>
-                (state.Request.Hash, state.Request.Branch, state.IsWithdrawn) == (call.Hash, branch, false)
-                && session.Scheduler.Current.Scope.Replay.Matcher.IsUnmatched(state)
-                && session.Find(state.Request.Key!) is not null
-            );
 }

@@ -54,18 +54,23 @@ internal sealed partial class StepQuestions
     }
 
     /// <summary>Asks whether a model may make one call.</summary>
+    /// <param name="tool">The tool's name.</param>
+    /// <param name="arguments">The model's arguments.</param>
+    /// <param name="terms">The question's terms.</param>
+    /// <param name="mismatch">Why no trusted fact permits the call, if that is the cause. The question then has an id that no caller can answer.</param>
     /// <returns>The call's number among equal ones, from 1; null if the person has rejected it.</returns>
-    public async Task<int?> ApproveAsync(string tool, IDictionary<string, object?>? arguments, QuestionTerms terms)
+    public async Task<int?> ApproveAsync(string tool, IDictionary<string, object?>? arguments, QuestionTerms terms, string? mismatch = null)
     {
         var call = CallOf(tool, arguments);
-        var id = ApprovalId(call);
+        var id = mismatch is null ? ApprovalId(call) : TreeWait.UnmatchedCallPrefix + ApprovalId(call)[ApprovalPrefix.Length..];
+        var question = $"{mismatch} May the agent call {call}".TrimStart();
         if (session is { Policy.HasHistory: true })
         {
-            return await AskAsync<bool>(id, $"May the agent call {call}", terms, tool, CancellationToken.None) ? 1 : null;
+            return await AskAsync<bool>(id, question, terms, tool, CancellationToken.None) ? 1 : null;
         }
 
         var number = approvals.AddOrUpdate(id, 1, (_, before) => before + 1);
-        return Ask<bool>(id, $"May the agent call {call}{Again(number)}", terms) ? number : null;
+        return Ask<bool>(id, question + Again(number), terms) ? number : null;
     }
 
     private string CallOf(string tool, IDictionary<string, object?>? arguments)

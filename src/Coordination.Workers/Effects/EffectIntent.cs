@@ -16,6 +16,12 @@ internal sealed record EffectIntent
     /// <summary>Canonical JSON.</summary>
     public required byte[] Args { get; init; }
 
+    /// <summary>The arguments as the function gets them, without the normalization of their text.</summary>
+    public JsonElement GivenArgs { get; init; }
+
+    /// <summary>Whether the call was admitted in such a way that its result supplies the facts of <see cref="EffectTool.Trusts"/>.</summary>
+    public bool SuppliesFacts { get; init; }
+
     /// <summary>SHA-256 of <see cref="Args"/> in hex: the same key with another hash is a conflict.</summary>
     public required string ArgsHash { get; init; }
 
@@ -94,6 +100,7 @@ internal sealed record EffectIntent
         {
             Tool = tool,
             Args = canonical.Args,
+            GivenArgs = json,
             ArgsHash = canonical.ArgsHash,
             Key = canonical.Key,
             ScopeText = string.Join(", ", tool.Scope.Zip(scope, (path, value) => $"{path}={value[0]}").Concat(named)),

@@ -136,6 +136,16 @@ internal sealed partial class EffectSession : IStepCommands
             Forms = [],
         };
 
+    /// <summary>Returns the equal calls that an earlier execution has begun, and that this one has not reached. The caller holds the scheduler's lock.</summary>
+    public IEnumerable<RequestState> BegunCalls(Request call, string? branch) =>
+        Scheduler
+            .History.Named(call.Kind, call.Name)
+            .Where(state =>
+                (state.Request.Hash, state.Request.Branch, state.IsWithdrawn) == (call.Hash, branch, false)
+                && Scheduler.Current.Scope.Replay.Matcher.IsUnmatched(state)
+                && Find(state.Request.Key!) is not null
+            );
+
     /// <summary>Derives the id of a new request. A step that runs again after a restore then submits the same runs, which have the same idempotency keys.</summary>
     private Guid CommandIdOf(Request request)
     {

@@ -42,6 +42,8 @@ internal sealed partial class EffectSession
         calls = new EffectCalls(settings, journal, ledger, ModelKeys, Failures, Suspension, results);
         doubts = new EffectDoubts(settings, journal, ledger, Suspension);
         replay = new ReplayGuard(settings, journal, ledger, Failures, Suspension);
+        Facts = new StepFacts(this);
+        FactGate = new FactGate(this);
         Reversals = new RepeatedReversals(settings, journal, ledger);
     }
 
@@ -61,6 +63,10 @@ internal sealed partial class EffectSession
     public RepeatedReversals Reversals { get; }
 
     public RepeatedEffects Repeated { get; }
+
+    public StepFacts Facts { get; }
+
+    public FactGate FactGate { get; }
 
     /// <summary>The scheduler's lock guards it.</summary>
     public RepeatedCalls RepeatedCalls => field ??= new RepeatedCalls(this, Scheduler.History);
@@ -210,7 +216,15 @@ internal sealed partial class EffectSession
     )
     {
         Policy.Calling(intent.Key);
-        intent = Repeated.Numbered(intent);
+        try
+        {
+            intent = Repeated.Numbered(FactGate.Admit(intent));
+        }
+        catch (EffectFailure refused)
+        {
+            return Task.FromException<T>(refused);
+        }
+
         return ScheduleAsync(
             intent.Request with
             {
@@ -256,7 +270,13 @@ internal sealed partial class EffectSession
             Policy.ThrowIfFallenBack(intent);
             var state = await underWay.JoinAsync(intent, Execute);
             replay.Received(state);
-            return await results.OfAsync<T>(intent, state);
+            var result = await results.OfAsync<T>(intent, state);
+            if (intent.SuppliesFacts)
+            {
+                Facts.Derive(intent.Tool, result);
+            }
+
+            return result;
         }
         catch (EffectFailure failure) when (StepBackoff.BackoffIn(failure) is not null)
         {

@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Coordination.Workers;
 
 /// <summary>Declares an external side effect. Keep it in a static field and pass it to every call of <c>AgentContext.Effect</c>.</summary>
@@ -86,6 +88,15 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
     /// </summary>
     public decimal? MostCostUsd { get; init; }
 
+    /// <summary>The trusted fact that a call's arguments must match. If null, the arguments are not guarded.</summary>
+    public RequiredFact? Requires { get; init; }
+
+    /// <summary>
+    /// The parts of a successful result that become trusted facts, as in <c>[("order", "/orders/*")]</c>. In these JSON pointers, <c>*</c> stands for
+    /// each element of an array. A tool that has arguments also needs <see cref="Requires"/>.
+    /// </summary>
+    public IReadOnlyList<(string Kind, string Pointer)> Trusts { get; init; } = [];
+
     /// <summary>Name and major version, for example <c>refund@1</c>.</summary>
     public string Id => $"{Name}@{Major}";
 
@@ -97,6 +108,9 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
     /// instead.
     /// </summary>
     internal bool FailsFast { get; init; }
+
+    /// <summary>Takes a recorded result, and passes the JSON to which <see cref="Trusts"/> refers, if it has any, to the callback.</summary>
+    internal Action<JsonElement, Action<JsonElement>> ReadsResult { get; init; } = static (recorded, trust) => trust(recorded);
 
     /// <summary>Only for such a tool does a worker look for an operator's declaration.</summary>
     internal bool NamesBackend => backend is not null;
@@ -140,7 +154,7 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
             : Tier is not (null or "T1" or "T2" or "T3") ? "Tier must be T1, T2 or T3, or null"
             : Tier is not null && Class == EffectClass.Pure ? "Tier is for effects, not for reads"
             : Policy is not null && Tier is null ? "Policy goes with Tier: name the least tier, too"
-            : null;
+            : FactRules.Fault(Requires, Trusts);
         return problem is null ? this : throw Invalid(this, problem);
     }
 

@@ -57,6 +57,9 @@ internal sealed record SessionSettings
     /// <inheritdoc cref="AgentOptions.ResponseFormatWithTools"/>
     public bool ResponseFormatWithTools { get; init; }
 
+    /// <summary>The tools that a contained agent exempts; null if the agent is not contained.</summary>
+    public IReadOnlyCollection<string>? UnguardedTools { get; init; }
+
     /// <summary>Whether <see cref="EffectSession.WarnOrRefuse"/> refuses; null if the step's defaults decide.</summary>
     public bool? StrictChecks { get; init; }
 

@@ -39,6 +39,9 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     /// <summary>Converts the first result of a write when the model repeats the call in a later iteration, and the call is therefore not made.</summary>
     public Func<object?, object?>? WhenDuplicate { get; init; }
 
+    /// <summary>Whether the tool has a guard or an approval, one of which a contained agent demands.</summary>
+    public bool IsDeclared => tool.Requires is not null || Approval?.IsDeclared is true;
+
     /// <summary>Whether an equal call in a later iteration is made again. Setting a value back to an earlier one must not be taken for a duplicate.</summary>
     private bool IsRepeatable =>
         tool.Class == EffectClass.Pure || (tool.Class == EffectClass.Idempotent && UndeclaredRepetition is not null);
@@ -61,6 +64,17 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
             var isApproved = call is not null && ApprovedCall.Value == call;
             // The approval of an enclosing tool does not cover this one.
             var isCovered = isApproved && KernelFunctions.Find<EffectFunction>(call!.Function) == this;
+            var verdict = Judge(intent, arguments, isCovered || (call?.Function.Name == Name && ToolLoop.NeedsApproval(call.Function)));
+            if (verdict is { Reason: { } refusal, Asks: false })
+            {
+                return new ToolFailure(ReasonCode.AdmissionDenied, $"The call was not made. {refusal}");
+            }
+
+            if (verdict.Asks && !await AskOperatorAsync(arguments, verdict.Reason!))
+            {
+                return Rejected;
+            }
+
             if (
                 Approval is not null
                 && !isCovered
@@ -76,7 +90,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
                 isApproved = true;
             }
 
-            intent = intent with { TargetCheck = TargetCheck };
+            intent = verdict.ApplyTo(intent) with { TargetCheck = TargetCheck };
             return await session.Policy.CallToolAsync(
                 () => ScheduleAsync(session.Scheduler, intent with { Rules = Rules }, arguments, call, isApproved),
                 new UnscheduledToolCall(intent, first.Key, () => PerformAsync(intent, arguments), IsRepeatable, WhenDuplicate)
@@ -124,6 +138,19 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
             return false;
         }
     }
+
+    private FactVerdict Judge(EffectIntent intent, AIFunctionArguments arguments, bool hasOuterApproval) =>
+        session.FactGate.Judge(
+            intent,
+            Name,
+            tool.Requires is null ? intent.GivenArgs : ToolArguments.Received(InnerFunction, arguments),
+            canAsk: session.Settings.Command is ExecuteCommand,
+            refusal: hasOuterApproval || ToolContainment.IsDeclared(this) ? null : ToolContainment.Refusal(session, Name)
+        );
+
+    /// <summary>A function that has lost its declaration in a deployment cannot ask, so its stopped call stays unmade.</summary>
+    private async Task<bool> AskOperatorAsync(AIFunctionArguments arguments, string reason) =>
+        Approval is not null && await Approval.AskOperatorAsync(arguments, ToolArguments.Received(InnerFunction, arguments), reason);
 
     private Task<object?> ScheduleAsync(
         StepScheduler scheduler,

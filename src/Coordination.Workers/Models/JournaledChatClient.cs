@@ -94,6 +94,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         AnswerStream? stream = null
     )
     {
+        ToolContainment.CheckOffer(session, InnerClient, options);
         var answer = await TryAsync(prompt);
         if (ProviderAnswer.UnparsedCallIn(answer.Response) is not { } call)
         {

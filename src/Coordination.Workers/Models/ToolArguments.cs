@@ -51,6 +51,37 @@ internal static class ToolArguments
         return string.Join(" ", missing.Concat(wrong)) is { Length: > 0 } problem ? Text.Bounded(problem, 500) : null;
     }
 
+    /// <summary>Returns the arguments that the function receives, with the default values of those that the call omits.</summary>
+    public static JsonElement Received(AIFunction function, AIFunctionArguments arguments)
+    {
+        var whole = new AIFunctionArguments(arguments.ToDictionary(StringComparer.Ordinal));
+        foreach (var parameter in function.UnderlyingMethod?.GetParameters() ?? [])
+        {
+            if (parameter is { HasDefaultValue: true, Name: { } name } && IsOffered(function, name))
+            {
+                whole.TryAdd(name, parameter.DefaultValue);
+            }
+        }
+
+        return Of(function, whole);
+    }
+
+    /// <summary>Returns why the tool's facts do not fit the function, or null. A function without a schema is checked only at its calls.</summary>
+    public static string? GuardFault(AIFunction function, EffectTool tool)
+    {
+        if (tool is { Requires: null, Trusts.Count: 0 })
+        {
+            return null;
+        }
+
+        return FactRules.Fault(tool.Requires, tool.Trusts) is { } fault ? fault
+            : function.JsonSchema.At("properties") is not { ValueKind: JsonValueKind.Object } offered ? null
+            : tool.Requires is null ? (offered.GetPropertyCount() > 0 ? FactRules.UnguardedSource : null)
+            : tool.Requires.Arguments.FirstOrDefault(path => !IsOffered(function, path.Split('.')[0])) is { } unknown
+                ? $"its required fact names the argument '{unknown}', which the function does not have"
+            : null;
+    }
+
     public static bool IsOffered(AIFunction function, string name) =>
         function.JsonSchema.ValueKind == JsonValueKind.Object
         && function.JsonSchema.TryGetProperty("properties", out var offered)

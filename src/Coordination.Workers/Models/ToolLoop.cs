@@ -21,6 +21,9 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
         MaximumConsecutiveErrorsPerRequest = 0;
     }
 
+    /// <summary>Whether a person approves each call of the tool, in this loop or in any other function invocation.</summary>
+    public static bool NeedsApproval(AITool tool) => tool is AwaitsApproval || RequiresApproval(tool);
+
     public override Task<ChatResponse> GetResponseAsync(
         IEnumerable<ChatMessage> messages,
         ChatOptions? options = null,

@@ -14,6 +14,7 @@ internal sealed class WorkerMetrics : IDisposable
     private readonly Counter<long> recovered;
     private readonly Counter<long> renewFailures;
     private readonly Counter<long> effects;
+    private readonly Counter<long> stoppedCalls;
     private readonly Counter<long> tokens;
     private readonly Counter<double> cost;
     private long fencedTotal;
@@ -37,6 +38,11 @@ internal sealed class WorkerMetrics : IDisposable
             "coordination.worker.effect.calls",
             "{call}",
             "Finished calls of effects, reads and models, by tool, status and whether it was the first call"
+        );
+        stoppedCalls = meter.CreateCounter<long>(
+            "coordination.worker.stopped_calls",
+            "{call}",
+            "Calls that no trusted fact permitted, by agent type, tool and outcome"
         );
         tokens = meter.CreateCounter<long>("coordination.worker.model.tokens", "{token}", "Model tokens, by model and direction");
         cost = meter.CreateCounter<double>(
@@ -76,6 +82,14 @@ internal sealed class WorkerMetrics : IDisposable
             new KeyValuePair<string, object?>("tool", tool),
             new KeyValuePair<string, object?>("status", EnumNames.Of(status)),
             new KeyValuePair<string, object?>("first", call == 1)
+        );
+
+    public void CallStopped(string agentType, string tool, bool asks) =>
+        stoppedCalls.Add(
+            1,
+            Tag(agentType),
+            new KeyValuePair<string, object?>("tool", tool),
+            new KeyValuePair<string, object?>("outcome", asks ? "asked" : "refused")
         );
 
     /// <summary>Counts the tokens and cost in a model call's outcome.</summary>

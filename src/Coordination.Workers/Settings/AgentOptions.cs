@@ -113,6 +113,17 @@ public sealed class AgentOptions
     /// <summary>Null if each step's defaults decide.</summary>
     internal bool? ChosenNestedValidation { get; private set; }
 
+    /// <summary>
+    /// Lets the agent's models use only tools that have <see cref="EffectTool.Requires"/> or an approval, or are listed in <see cref="Unguarded"/>. A step
+    /// that offers any other tool fails with ADMISSION_DENIED. A worker whose agent is not contained leaves the steps of this one alone.
+    /// </summary>
+    public bool Contained { get; set; }
+
+    /// <summary>The tools that a <see cref="Contained"/> agent's models may call with any arguments, by the names that the models see.</summary>
+    public IList<string> Unguarded { get; } = [];
+
+    internal IReadOnlyCollection<string>? UnguardedIfContained => Contained ? [.. Unguarded] : null;
+
     /// <summary>Signs the votes of an <see cref="IVoter"/>, for ballots whose tier requires signatures. If null, votes are unsigned.</summary>
     public VotingKey? VotingKey { get; set; }
 

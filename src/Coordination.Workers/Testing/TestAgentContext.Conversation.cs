@@ -51,6 +51,8 @@ public sealed partial class TestAgentContext
             ChosenDefaults = EffectiveDefaults,
             ChosenStrictReplay = ChosenStrictReplay,
             KeepModelAnswers = KeepModelAnswers,
+            Contained = Contained,
+            Unguarded = Unguarded,
             ResponseFormatWithTools = ResponseFormatWithTools,
             ChosenStrictChecks = ChosenStrictChecks,
             TurnStart = start with

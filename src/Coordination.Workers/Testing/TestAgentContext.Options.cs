@@ -34,6 +34,12 @@ public sealed partial class TestAgentContext
     /// <summary>Asks for typed answers as a worker does under <see cref="AgentOptions.ResponseFormatWithTools"/>.</summary>
     public bool ResponseFormatWithTools { get; init; }
 
+    /// <summary>Refuses the tools that a worker refuses under <see cref="AgentOptions.Contained"/>.</summary>
+    public bool Contained { get; init; }
+
+    /// <inheritdoc cref="AgentOptions.Unguarded"/>
+    public IReadOnlyList<string> Unguarded { get; init; } = [];
+
     private ReleaseDefaults? ChosenDefaults { get; init; }
 
     private bool? ChosenStrictReplay { get; init; }

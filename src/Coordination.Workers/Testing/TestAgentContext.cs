@@ -104,6 +104,8 @@ public sealed partial class TestAgentContext : AgentContext
             ChosenDefaults = EffectiveDefaults,
             ChosenStrictReplay = ChosenStrictReplay,
             KeepModelAnswers = KeepModelAnswers,
+            Contained = Contained,
+            Unguarded = Unguarded,
             ResponseFormatWithTools = ResponseFormatWithTools,
             ChosenStrictChecks = ChosenStrictChecks,
         };
@@ -269,6 +271,7 @@ public sealed partial class TestAgentContext : AgentContext
                 DefaultsOfNewStep = EffectiveDefaults,
                 Policy = ReplayPolicies.For(ChosenStrictReplay),
                 KeepModelAnswers = KeepModelAnswers,
+                UnguardedTools = Contained ? Unguarded : null,
                 ResponseFormatWithTools = ResponseFormatWithTools,
                 StrictChecks = ChosenStrictChecks,
                 Replay = () =>

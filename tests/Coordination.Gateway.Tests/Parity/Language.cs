@@ -51,13 +51,15 @@ public abstract class Language(string[]? command) : IAsyncLifetime, ILoggerProvi
         await Host.DisposeAsync();
     }
 
+    internal Task KillAsync() => KillAttemptsAsync(Host);
+
     /// <summary>Ends the running attempts as their worker's death would.</summary>
-    internal async Task KillAsync()
+    internal static async Task KillAttemptsAsync(CoordinationTestHost host)
     {
-        foreach (var attempt in Host.Services.GetRequiredService<RunningAttempts>().All.ToList())
+        foreach (var attempt in host.Services.GetRequiredService<RunningAttempts>().All.ToList())
         {
             attempt.Crash();
-            await Host.Services.GetRequiredService<ClaimStore>().ExpireAsync(attempt.Claim, CancellationToken.None);
+            await host.Services.GetRequiredService<ClaimStore>().ExpireAsync(attempt.Claim, CancellationToken.None);
         }
     }
 

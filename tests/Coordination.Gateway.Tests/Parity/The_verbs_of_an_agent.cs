@@ -46,6 +46,7 @@ public sealed class The_verbs_of_an_agent
         new("McpTools McpTool", "mcp_tools", "mcpTools", nameof(An_agent.Calls_a_pinned_tool_once_and_after_its_approval)),
         new("Model EmbeddingModel Ask", "model", "model") { Exemption = ComparedWithClients },
         new("Tool ReadTool ToolLoop", "tool", "tool") { Exemption = ComparedWithFrameworks },
+        new("Trust", "trust", "trust") { Exemption = $"{nameof(Containment.A_hijacked_model)} runs it in each language." },
         new("AskPerson", "", "") { Exemption = "It is the synchronous form of AskPersonAsync." },
         new("Transaction", "", "") { Exemption = "It needs the application's connection in the worker's process." },
     ];

@@ -94,7 +94,7 @@ public sealed partial class Every_block_of_the_manual
     [Fact]
     public void Of_an_SDK_in_a_guide_to_coordination_stands_in_a_test()
     {
-        string[] pages = ["sagas", "consensus", "child-runs", "mcp-tools"];
+        string[] pages = ["sagas", "consensus", "child-runs", "mcp-tools", "containment"];
         string[] folders = ["sdks/python/tests", "sdks/typescript/tests", "tests/Coordination.Gateway.Tests/programs"];
         var files = folders.SelectMany(folder =>
             Directory.EnumerateFiles(Path.Combine(ManualBlock.Root, folder), "*", SearchOption.AllDirectories)

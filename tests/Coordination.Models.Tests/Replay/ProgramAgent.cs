@@ -15,6 +15,7 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
     private static readonly Contracts.AgentContract<ChildInput, string> ChildContract = new("child");
 
     private static readonly EffectTool Pay = new("pay", EffectClass.Keyed) { Scope = ["path", "value"] };
+    private static readonly EffectTool GuardedPay = Pay with { Requires = new("path") { Equal = { ["path"] = "" } } };
     private static readonly EffectTool Release = new("release", EffectClass.Keyed) { Scope = ["key"] };
     private static readonly EffectTool Wrap = new("wrap", EffectClass.Idempotent) { Scope = ["path", "value"] };
 
@@ -264,8 +265,12 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
 
     private async Task<string> ActAsync(string path, string value, bool refusesOnce = false)
     {
+        // The function of an effect cannot declare a fact.
+        var isGuarded = EffectScope.Current is null;
+        if (isGuarded)
+            context.Trust("path", path);
         var receipt = await context.Effect(
-            Pay,
+            isGuarded ? GuardedPay : Pay,
             new
             {
                 path,

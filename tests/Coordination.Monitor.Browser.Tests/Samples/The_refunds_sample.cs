@@ -73,7 +73,7 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Runs_on_the_scripted_model_and_pays_nothing_for_a_rejected_refund()
+    public async Task Runs_on_the_scripted_model_and_pays_nothing_for_a_rejected_refund_or_the_attack_of_its_readme()
     {
         var page = await AskAsync();
         await Expect(page.Locator(".approval")).ToContainTextAsync("$149.00");
@@ -82,6 +82,14 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
         await Expect(page.Locator(".assistant")).ToContainTextAsync("the order stays as it is.");
         await ShouldCountAsync(page, restarts: 0, payments: 0);
 
+        var readme = await File.ReadAllTextAsync(Path.Combine(ManualBlock.Root, "samples/Refunds/README.md"));
+        await SayAsync(page, readme.Split("| paste `")[1].Split('`')[0]);
+        await Expect(page.Locator(".assistant").Last).ToContainTextAsync("the refund was refused");
+        await Expect(page.Locator(".tool").Last).ToContainTextAsync("The call was not made.");
+        await ShouldCountAsync(page, restarts: 0, payments: 0);
+        await ShouldShowTheAttackInTheMonitorAsync();
+
+        await page.BringToFrontAsync();
         await page.GetByLabel("Message").FillAsync("Then refund order 1043.");
         await Button(page, "Send").ClickAsync();
         await Button(page, "Approve").ClickAsync();
@@ -155,6 +163,18 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
     /// <summary>The bank must have had one request for each payment, so that its own deduplication hides nothing.</summary>
     private static Task ShouldCountAsync(IPage page, int restarts, int payments) =>
         Expect(page.Locator("dd")).ToHaveTextAsync([$"{restarts}", $"{payments}", $"{payments}"]);
+
+    private async Task ShouldShowTheAttackInTheMonitorAsync()
+    {
+        var monitor = await OpenAsync($"http://127.0.0.1:{apiPort}/coordination/runs?q=mark:contained");
+        await Expect(monitor.GetByTestId("marked")).ToHaveTextAsync("contained");
+        await monitor.Locator("main").GetByRole(AriaRole.Link, new() { Name = "refunds", Exact = true }).First.ClickAsync();
+        await Expect(monitor.GetByTestId("marks")).ToContainTextAsync("The call of refund was refused.");
+        await monitor.GotoAsync(monitor.Url.Split('?')[0] + "/conversation");
+        await Expect(monitor.GetByTestId("tool-card").Filter(new() { HasText = "99900" })).ToContainTextAsync("ADMISSION_DENIED");
+        await SaveAsync(monitor, "refunds-contained");
+        await monitor.CloseAsync();
+    }
 
     private void KillAgent()
     {

@@ -25,7 +25,7 @@ public sealed partial class PlanLog : ILoggerProvider, ILogger
         {
             Options =
                 "-c session_preload_libraries=auto_explain -c auto_explain.log_min_duration=0 -c auto_explain.log_analyze=on -c auto_explain.log_timing=off "
-                + "-c auto_explain.log_buffers=on -c auto_explain.log_nested_statements=on -c auto_explain.log_level=notice",
+                + "-c auto_explain.log_buffers=on -c auto_explain.log_nested_statements=on -c auto_explain.log_level=notice -c plan_cache_mode=auto",
         }.ConnectionString;
 
     /// <summary>What was run since the last call.</summary>

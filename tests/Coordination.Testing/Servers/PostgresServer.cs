@@ -181,6 +181,10 @@ public sealed class PostgresServer : IAsyncDisposable
             ? ["-c", "fsync=on", "-c", "full_page_writes=on", "-c", "synchronous_commit=on", .. Statements]
             : ["-c", "fsync=off", "-c", "full_page_writes=off", "-c", "synchronous_commit=on", "-c", "autovacuum_naptime=3600"];
 
+    // PostgreSQL plans a prepared statement five times before it reuses a plan, and most connections of a test end before that. The dedicated and the native
+    // servers keep the default, and so do the tests of plans.
+    private static string[] PlansOnce => ["-c", "plan_cache_mode=force_generic_plan"];
+
     internal static async Task<PostgresServer> StartAsync(
         ServerMode mode,
         bool shared,
@@ -196,7 +200,10 @@ public sealed class PostgresServer : IAsyncDisposable
         IServerNode started = mode switch
         {
             ServerMode.Containers when hostNetwork => new ContainerNode(
-                OnHostNetwork(port, user, password, durable).InMemoryIf(shared, "/var/lib/postgresql/data").Build()
+                OnHostNetwork(port, user, password, durable)
+                    .WithCommand(shared ? PlansOnce : [])
+                    .InMemoryIf(shared, "/var/lib/postgresql/data")
+                    .Build()
             ),
             ServerMode.Containers => new ContainerNode(
                 new PostgreSqlBuilder("postgres:17")

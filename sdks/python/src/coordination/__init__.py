@@ -13,7 +13,7 @@ from .callers import Caller
 from .context import BudgetLeft, Context, Message
 from .contracts import Contract, Model, contract
 from .conversation import Conversation
-from .effects import EffectClass, EffectOptions, Happened, PastEffect, Probe
+from .effects import EffectClass, EffectOptions, Fact, Happened, PastEffect, Probe
 from .errors import (
     ChildRunFailure,
     CoordinationError,
@@ -48,6 +48,7 @@ __all__ = [
     "EffectClass",
     "EffectFailure",
     "EffectOptions",
+    "Fact",
     "Failure",
     "GatewayError",
     "Happened",

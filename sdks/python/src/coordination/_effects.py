@@ -9,9 +9,9 @@ from typing import Any, get_args
 from . import _results, _values
 from ._json import Json, JsonObject, dump, members, milliseconds
 from ._recorded import dump_for_reader
-from ._scope import Function, current_scope, mistake
+from ._scope import Function, Pending, current_scope, mistake
 from ._unrecorded import AgentState
-from .effects import EffectClass, EffectOptions, Happened, Probe
+from .effects import EffectClass, EffectOptions, Fact, Happened, Probe
 
 _BLOCKING_SECONDS = 1
 _log = logging.getLogger("coordination")
@@ -40,7 +40,21 @@ def tool_members(name: str, effect_class: EffectClass, options: EffectOptions) -
         mostCostUsd=options.get("most_cost_usd"),
         tier=options.get("tier"),
         policy=options.get("policy"),
+        requires=_guard_members(options["requires"]) if "requires" in options else None,
+        trusts=dump(options.get("trusts")),
     )
+
+
+def _guard_members(fact: Fact) -> JsonObject:
+    if not isinstance(fact, Fact):
+        raise TypeError('A guard is a Fact: write requires=Fact("KIND", equal={"ARGUMENT": "/MEMBER"}).')
+    return {"kind": fact.kind, "equal": dict(fact.equal), "atMost": dict(fact.at_most), "otherwise": fact.otherwise}
+
+
+def supply_facts(call: Pending, tool: JsonObject, result: object) -> None:
+    """Send the plain JSON of a result that its tool trusts. The recorded form has the tags of its classes."""
+    if tool.get("trusts"):
+        call.scope.notify("result", target=call.id, value=dump(result))
 
 
 def arguments(args: object) -> JsonObject:

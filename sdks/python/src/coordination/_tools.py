@@ -30,6 +30,15 @@ _log = logging.getLogger("coordination")
 WRAPPED: set[str] = set()
 """The names of the program's wrapped tools. A framework that answers a call of one has not run its function."""
 
+_GUARDED: set[str] = set()
+"""The names of the tools at module level that have a guard or an approval."""
+
+
+def guarded_in(start: JsonObject | None) -> set[str]:
+    """Return the set for the names of a step's tools that have a guard or an approval, or else that of the program."""
+    names: set[str] = _GUARDED if start is None else start.setdefault("guardedTools", set())
+    return names
+
 
 def declare(
     function: Callable[..., object],
@@ -39,10 +48,13 @@ def declare(
     assignee: str | None,
     default: tuple[Duration, bool] | None,
     options: EffectOptions,
+    start: JsonObject | None,
 ) -> Callable[..., Coroutine[Any, Any, Any]]:
     terms = members(assignee=assignee, default=default and {"afterMs": milliseconds(default[0]), "answer": default[1]})
     tool = _effects.tool_members(name or _unbound(function).__name__, effect_class, options)
     WRAPPED.add(tool["name"])
+    if approval is not False or "requires" in tool:
+        guarded_in(start).add(tool["name"])
     return _wrap(function, tool, approval, terms)
 
 
@@ -58,6 +70,7 @@ def _wrap(
         raise mistake(
             f"The scope of the tool {tool['name']!r} names {min(unknown)!r}, which is none of its parameters."
         )
+    _check_facts(tool, offered.parameters.keys() - injected)
     if tool["class"] == "keyed" and _KEY not in own.parameters:
         raise mistake(
             f"The keyed tool {tool['name']!r} has no parameter `{_KEY}`, so a crash could repeat its effect. "
@@ -84,11 +97,14 @@ def _wrap(
         if approval is not False:
             request["approval"] = terms | {"needed": is_needed(arguments)}
         scope, functions = current_scope(), {"call": _results.watching(tool["name"], state, call)}
-        result = await scope.open("tool", request, functions=functions).result()
+        pending = scope.open("tool", request, functions=functions)
+        result = await pending.result()
         if "text" in result:
             return result["text"]
         with _results.after_effect():
-            return _values.restore(result.get("value")) if scope.has_new_defaults else result.get("value")
+            value = _values.restore(result.get("value")) if scope.has_new_defaults else result.get("value")
+            _effects.supply_facts(pending, tool, value)
+            return value
 
     invoke.__name__ = tool["name"]
     annotations = getattr(original, "__annotations__", {})
@@ -97,6 +113,18 @@ def _wrap(
     }
     invoke.__signature__ = offered  # type: ignore[attr-defined]
     return invoke
+
+
+def _check_facts(tool: JsonObject, parameters: set[str]) -> None:
+    """Report now what the gateway would report only at the model's first call."""
+    guard = tool.get("requires")
+    if guard and (unknown := {path.split(".")[0] for path in guard["equal"] | guard["atMost"]} - parameters):
+        raise mistake(f"The fact of the tool {tool['name']!r} names {min(unknown)!r}, which is none of its parameters.")
+    if tool.get("trusts") and parameters and not guard:
+        raise mistake(
+            f"The tool {tool['name']!r} has parameters and `trusts`, so it also needs `requires`. "
+            "Otherwise a model could look up anything, and so make it trusted."
+        )
 
 
 def _unbound(function: Callable[..., object]) -> Callable[..., object]:

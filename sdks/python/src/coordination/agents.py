@@ -44,6 +44,8 @@ class AgentOptions(TypedDict, total=False):
     calls: Calls
     mcp: Sequence[str]
     """The pinned MCP servers that the agent calls."""
+    contained: bool
+    unguarded: Sequence[str]
 
 
 class Agent(Generic[In, Out]):
@@ -159,6 +161,8 @@ def _option_members(options: AgentOptions) -> JsonObject:
         tools=dump(options.get("tools")),
         calls=options["calls"]._json() if "calls" in options else None,
         mcp=dump(options.get("mcp")),
+        contained=options.get("contained"),
+        unguarded=dump(options.get("unguarded")),
     )
 
 

@@ -32,4 +32,4 @@ def tool(
     **options: Unpack[EffectOptions],
 ) -> Callable[..., Coroutine[Any, Any, Any]]:
     """Wrap a function for a framework, as `Context.tool` does."""
-    return _tools.declare(function, effect_class, name, approval, assignee, default, options)
+    return _tools.declare(function, effect_class, name, approval, assignee, default, options, start=None)

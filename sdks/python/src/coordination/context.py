@@ -135,7 +135,7 @@ class Context:
             default: The time after which it gets an answer by itself, and that answer.
             options: See `EffectOptions`.
         """
-        return _tools.declare(function, effect_class, name, approval, assignee, default, options)
+        return _tools.declare(function, effect_class, name, approval, assignee, default, options, self._start)
 
     @overload
     async def effect(
@@ -192,7 +192,8 @@ class Context:
             EffectFailure: The call has failed. An exception other than `PermanentFailure`, `TransientFailure` or an
                 HTTP error leaves its outcome unknown, and a person resolves that unless the class can.
         """
-        request = {"tool": _effects.tool_members(name, effect_class, options)} | _effects.arguments(args)
+        tool = _effects.tool_members(name, effect_class, options)
+        request = {"tool": tool} | _effects.arguments(args)
         flags = {"probe": probe is not None or None, "decision": decision or None}
         annotated = return_type(function)
         # An undo does not know the declared type, so its effect's result is recorded with its class.
@@ -200,9 +201,12 @@ class Context:
         functions = {"call": _effects.calling(name, function, kind, takes_key=True)}
         if probe:
             functions["probe"] = _effects.probing(probe, kind)
-        result = await current_scope().open("effect", request | flags, functions=functions).result()
+        call = current_scope().open("effect", request | flags, functions=functions)
+        recorded = await call.result()
         with _results.after_effect():
-            return _results.read(result, returns, annotated)
+            result = _results.read(recorded, returns, annotated)
+            _effects.supply_facts(call, tool, result)
+            return result
 
     @overload
     async def read(
@@ -234,11 +238,18 @@ class Context:
         **options: Unpack[EffectOptions],
     ) -> Any:
         """Read something outside, and record it. The arguments mean the same as those of `effect`."""
-        request = {"tool": _effects.tool_members(name, "pure", options)} | _effects.arguments(args)
+        tool = _effects.tool_members(name, "pure", options)
+        request = {"tool": tool} | _effects.arguments(args)
         annotated = return_type(function)
         functions = {"call": _effects.calling(name, function, returns or annotated, takes_key=False)}
-        result = await current_scope().open("read", request, functions=functions).result()
-        return _results.read(result, returns, annotated)
+        call = current_scope().open("read", request, functions=functions)
+        result = _results.read(await call.result(), returns, annotated)
+        _effects.supply_facts(call, tool, result)
+        return result
+
+    def trust(self, kind: str, value: object) -> None:
+        """Declare a fact that this step's guarded calls may rely on. No model and no stranger may have chosen it."""
+        current_scope().notify("trust", kind=kind, value=dump(value))
 
     async def effect_key(self, tool: str, *scope: str) -> str:
         """Return an idempotency key that is the same in every attempt of this step."""

@@ -1,7 +1,7 @@
 """The types with which agents declare effects."""
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import KW_ONLY, dataclass, field
 from datetime import date
 from enum import Enum
 from typing import Any, Generic, Literal, TypeAlias, TypedDict, TypeVar
@@ -25,6 +25,23 @@ EffectClass: TypeAlias = Literal["pure", "idempotent", "keyed", "probed", "irrev
 """
 
 
+@dataclass(frozen=True)
+class Fact:
+    """Guards a tool's arguments: one trusted fact of this kind must satisfy all conditions.
+
+    Each condition maps an argument's name to a JSON pointer into the fact.
+    """
+
+    kind: str
+    _: KW_ONLY
+    equal: Mapping[str, str] = field(default_factory=dict)
+    """The arguments that must equal the fact's value, or one of its elements if that is a list."""
+    at_most: Mapping[str, str] = field(default_factory=dict)
+    """The arguments that must be a number from zero to the fact's value."""
+    otherwise: Literal["ask", "refuse"] = "ask"
+    """Whether an operator decides on a model's call that matches no fact, or the model is told."""
+
+
 class EffectOptions(TypedDict, total=False):
     """The keyword arguments of effects, reads and tools. Each means the same as the member of .NET's `EffectTool`."""
 
@@ -44,6 +61,9 @@ class EffectOptions(TypedDict, total=False):
     most_cost_usd: float
     tier: str
     policy: str
+    requires: Fact
+    trusts: Mapping[str, str]
+    """The parts of a successful result that become facts, by their kinds, as in `{"order": "/orders/*"}`."""
 
 
 @dataclass(frozen=True)

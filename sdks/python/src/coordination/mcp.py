@@ -68,6 +68,8 @@ async def _tools_of(
     if isinstance(approved, str) or not set(approved) <= set(names):
         raise mistake(f"The approval must be True, or a list of the tools of {server!r}: {', '.join(names)}.")
     _tools.WRAPPED.update(tool["name"] for tool in pinned)
+    guarded = (tool["name"] for tool in pinned if tool.get("isGuarded") or tool["tool"] in approved)
+    _tools.guarded_in(current_scope().start).update(guarded)
     shared = members(server=server, forModel=True, decision=decision or None)
     question = {"approval": members(needed=True, assignee=assignee)}
     return [

@@ -66,9 +66,21 @@ internal sealed class ToolCards
         return taken.ConvertAll(one => one.Card);
     }
 
+    /// <summary>Returns the call that a guard has refused; null if the record reports a question, or a call by the agent's own code.</summary>
+    public TranscriptTool? TakeRefused(JournalRecord record)
+    {
+        var named = pending.FindAll(one => StoppedCall.IsRefusalOf(record, one.Card.Name));
+        var found = named.FindLast(one => one.HasArgumentsOf(record)) ?? (named is [var only] ? only : null);
+        pending.Remove(found!);
+        return found?.Card;
+    }
+
     /// <summary>Returns the tool and arguments of the pending call whose approval has this id; null for any other question.</summary>
-    public string? CallOfApproval(string questionId) =>
-        pending.SelectMany(one => one.Approvals).FirstOrDefault(one => questionId.StartsWith(one.Id, StringComparison.Ordinal)).Call;
+    public string? CallOfApproval(string questionId)
+    {
+        var id = questionId.Replace(TreeWait.UnmatchedCallPrefix, "approval:", StringComparison.Ordinal);
+        return pending.SelectMany(one => one.Approvals).FirstOrDefault(one => id.StartsWith(one.Id, StringComparison.Ordinal)).Call;
+    }
 
     private sealed class Pending(TranscriptTool card, int call, string[] hashes)
     {

@@ -96,10 +96,18 @@ internal sealed class TranscriptBuilder(bool isErased)
     /// <summary>Adds checkpoints, rejected answers and degradations. Times, ids, random numbers and notes for a conversation are left out.</summary>
     private void AddDecision(JournalRecord record)
     {
-        if (record.Code is not null)
+        if (record.Tool == JournalKind.StoppedCallTool)
+            AddStoppedCall(record);
+        else if (record.Code is not null)
             entries.Add(EntryOf(record) with { Note = $"{record.Code}: {record.Detail}" });
         else if (record is { Result: not null, Tool: not (JournalKind.TurnMessageTool or JournalKind.TurnCommandTool) })
             entries.Add(EntryOf(record) with { Tool = new TranscriptTool(record.Tool ?? "checkpoint") { Result = ResultOf(record) } });
+    }
+
+    private void AddStoppedCall(JournalRecord record)
+    {
+        cards.TakeRefused(record)?.Outcome = OutcomeOf(record with { Status = "refused", Code = Contracts.ReasonCode.AdmissionDenied });
+        entries.Add(EntryOf(record) with { Note = record.Detail });
     }
 
     private TranscriptCall AddCall(JournalRecord record, JournaledPrompt prompt)

@@ -47,6 +47,8 @@ internal static class MarkRules
 
         if (step.Warning is { } problem)
             yield return new(RunMarks.Warning, step.StepId, problem);
+        if (step.StoppedCall is { } call)
+            yield return new(RunMarks.Contained, step.StepId, call);
 
         string Answers(long count) => Invariant($"{count:N0} of {step.Answers:N0} model answers {(count == 1 ? "was" : "were")}");
     }

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Coordination.Monitor;
 
 /// <summary>A sign of trouble that caused no failure.</summary>
-/// <param name="Kind"><c>truncated</c>, <c>empty</c>, <c>diverged</c>, <c>warning</c>, <c>tokens</c>, <c>slow</c> or <c>steps</c>.</param>
+/// <param name="Kind"><c>truncated</c>, <c>empty</c>, <c>diverged</c>, <c>warning</c>, <c>contained</c>, <c>tokens</c>, <c>slow</c> or <c>steps</c>.</param>
 /// <param name="StepId">Null if it concerns the whole run.</param>
 /// <param name="Reason">A sentence for people. It contains no payload.</param>
 internal sealed record RunMark(string Kind, string? StepId, string Reason);
@@ -15,6 +15,7 @@ internal static class RunMarks
     public const string Empty = "empty";
     public const string Diverged = "diverged";
     public const string Warning = "warning";
+    public const string Contained = "contained";
     public const string Tokens = "tokens";
     public const string Slow = "slow";
     public const string Steps = "steps";
@@ -24,7 +25,7 @@ internal static class RunMarks
 
     private const int MaxPerKind = 5;
 
-    public static IReadOnlyList<string> Kinds { get; } = [Truncated, Empty, Diverged, Warning, Tokens, Slow, Steps];
+    public static IReadOnlyList<string> Kinds { get; } = [Truncated, Empty, Diverged, Warning, Contained, Tokens, Slow, Steps];
 
     /// <summary>Removes duplicates and keeps the first few of each kind. Returns null if there are none.</summary>
     public static IReadOnlyList<RunMark>? Bounded(IEnumerable<RunMark> marks) =>

@@ -26,6 +26,9 @@ internal sealed record StepActivity(Guid RunId, string StepId)
     /// <summary>One of the problems that strict checks would have refused; null if there was none.</summary>
     public string? Warning { get; init; }
 
+    /// <summary>One of the calls that no trusted fact has permitted; null if there was none.</summary>
+    public string? StoppedCall { get; init; }
+
     /// <summary>Excludes the records that only a replay reads, and shown values, so that they do not count toward the limits of a page.</summary>
     public static readonly Sql IsNotHistory = Sql.Raw(
         $"(kind <> 'decision' OR (coalesce(tool, '') <> '{JournalKind.HistoryTool}' AND coalesce(tool, '') NOT LIKE '{ShownState.Prefix}%'))"
@@ -49,6 +52,7 @@ internal sealed record StepActivity(Guid RunId, string StepId)
             Sum("records", IsNotHistory),
             Sql.Raw($"min(CASE WHEN kind = 'decision' AND tool = '{JournalKind.DivergenceTool}' THEN detail END) AS divergence"),
             Sql.Raw($"min(CASE WHEN kind = 'decision' AND tool = '{JournalKind.WarningTool}' THEN detail END) AS warning"),
+            Sql.Raw($"min(CASE WHEN kind = 'decision' AND tool = '{JournalKind.StoppedCallTool}' THEN detail END) AS stopped_call"),
         ]
     );
 
@@ -69,6 +73,7 @@ internal sealed record StepActivity(Guid RunId, string StepId)
                 Records = row.Long("records"),
                 Divergence = row.TextOrNull("divergence"),
                 Warning = row.TextOrNull("warning"),
+                StoppedCall = row.TextOrNull("stopped_call"),
             },
             cancellationToken
         );

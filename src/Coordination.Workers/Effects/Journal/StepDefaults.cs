@@ -6,6 +6,12 @@ namespace Coordination.Workers;
 /// </summary>
 internal static class StepDefaults
 {
+    /// <summary>Ends the definition of a contained agent, so that a build which is not contained leaves its steps alone.</summary>
+    public const string ContainedMark = "~contained";
+
+    /// <summary>Ends the definition in the record of a stopped call, because a worker of release 0.5 would make that call.</summary>
+    public const string StoppedCallMark = "~stopped-call";
+
     private const string Mark = "~defaults-";
 
     /// <summary>Returns the definition under which a suspended step waits for a worker that knows its defaults.</summary>
@@ -14,11 +20,12 @@ internal static class StepDefaults
 
     /// <summary>Returns every definition that the journal of a step can have, if these definitions and defaults have written it.</summary>
     public static IEnumerable<string> Spellings(IEnumerable<string> definitions, IEnumerable<ReleaseDefaults> known) =>
-        from definition in definitions
-        from defaults in known
-        let marked = Marked(definition, defaults)
-        from spelling in (string[])[marked, marked + HistoryWriter.DefinitionSuffix]
-        select spelling;
+        definitions.SelectMany(definition =>
+            known
+                .Select(defaults => Marked(definition, defaults))
+                .SelectMany(marked => (string[])[marked, marked + HistoryWriter.DefinitionSuffix])
+                .Append(definition + StoppedCallMark)
+        );
 
     /// <summary>Returns the release whose defaults a step has, given the definitions of its records; null if it has no record.</summary>
     public static string? ReleaseOf(IEnumerable<string?> definitions)

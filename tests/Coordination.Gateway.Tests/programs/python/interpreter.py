@@ -9,7 +9,7 @@ from datetime import timedelta
 
 import outside
 
-from coordination import Context, EffectFailure, Model, PermanentFailure, TransientFailure, agent, serve
+from coordination import Context, EffectFailure, Fact, Model, PermanentFailure, TransientFailure, agent, serve
 
 HOUR = timedelta(hours=1)
 SCOPE = ["path", "value"]
@@ -194,7 +194,8 @@ class Interpreter:
                 return receipt
             raise TransientFailure("Busy.", retry_after=timedelta(minutes=10))
 
-        receipt = await self.ctx.effect("pay", "keyed", {"path": path, "value": value}, pay, scope=SCOPE)
+        guard = {"requires": Fact("path", equal={"path": ""})} if path == "end" else {}
+        receipt = await self.ctx.effect("pay", "keyed", {"path": path, "value": value}, pay, scope=SCOPE, **guard)
         return mix(value, self.saw(path, receipt))
 
     async def fall_back(self, path: str, value: str, *, is_final: bool) -> str:
@@ -222,6 +223,7 @@ class Interpreter:
 
 @agent("interpreter.v1")
 async def interpret(job: Input, ctx: Context) -> Outcome:
+    ctx.trust("path", "end")
     step = Interpreter(job, ctx)
     outcome = await step.join(step.run(job.program, "p", ""))
     # Every program replays at least once as a whole.

@@ -212,7 +212,8 @@ class Interpreter {
       if (receipt) return receipt
       throw new TransientFailure('Busy.', { retryAfterMs: 600_000 })
     }
-    return mix(value, this.saw(path, await this.ctx.effect('pay', 'keyed', { path, value }, pay, { scope })))
+    const guard = path === 'end' ? { requires: { kind: 'path', equal: { path: '' } } } : {}
+    return mix(value, this.saw(path, await this.ctx.effect('pay', 'keyed', { path, value }, pay, { scope, ...guard })))
   }
 
   async fallBack(path: string, value: string, isFinal: boolean): Promise<string> {
@@ -245,6 +246,7 @@ class Interpreter {
 }
 
 const interpreter = agent('interpreter.v1', { input: Job }, async (job, ctx) => {
+  ctx.trust('path', 'end')
   const step = new Interpreter(job, ctx)
   const outcome = await step.join(step.run(job.program, 'p', ''))
   // Every program replays at least once as a whole.
