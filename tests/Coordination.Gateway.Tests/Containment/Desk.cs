@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Coordination.TestHost;
 using Coordination.Testing.Providers;
-using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Gateway.Tests.Containment;
