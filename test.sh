@@ -26,7 +26,7 @@ artifacts/node and artifacts/node-newest (300 MB).
 
   --check         what to run before a commit, in about five minutes: formatting, an incremental build of every project, the
                   tests of the code's structure and of the manual's pages, and every other quick test that needs no server
-  --all           every test except the extended suites, in about an hour on two cores; the servers are chosen as for the short run
+  --all           every test except the extended suites, in about 75 minutes on two cores; the servers are chosen as for the short run
   --containers    --all in containers; fails without a Docker engine
   --native        --all on private server processes, without the tests that need containers
   --both          --all in containers, and on private processes the tests that depend on a server's version or start
@@ -143,7 +143,7 @@ run=$PWD/artifacts/bin/Coordination.TestRun/release/Coordination.TestRun
 templates=$PWD/src/Coordination.Host/Projects/Templates
 python=${COORDINATION_PYTHON:-$PWD/artifacts/python/bin/python}
 sdk_node=${COORDINATION_NODE:-$PWD/artifacts/node/bin/node}
-# The SDKs' tests start the command dozens of times, and this copy has the assemblies that were compiled ahead of time.
+# The tests of the SDKs and the samples start the command dozens of times, and this copy has the assemblies that were compiled ahead of time.
 sdk_tool=$PWD/artifacts/bin/Coordination.Gateway.Tests/release/coordination
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 # MSBuild's own processes end with this script.
@@ -489,7 +489,7 @@ if [ ${#unsteady[@]} -gt 0 ]; then exec "$run" unsteady "$first" "${unsteady[@]}
 code=0
 if [ $all = yes ] || [ -z "$part" ]; then
     # shellcheck disable=SC2086
-    "$run" ordinary "$first" $second ${shard:+--shard "$shard"} || code=$?
+    COORDINATION_BIN=$sdk_tool "$run" ordinary "$first" $second ${shard:+--shard "$shard"} || code=$?
     # The runner could not begin, and has said why.
     [ $code != 2 ] || exit 2
     [ -n "$shard" ] || git rev-parse HEAD >"$results/full/commit" 2>/dev/null || true

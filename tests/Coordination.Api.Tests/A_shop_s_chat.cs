@@ -118,8 +118,12 @@ public sealed class A_shop_s_chat(Desk desk, ChatPage page, A_shop_s_chat.Second
         (await page.DoAsync("send", new { text = "cart !find >handed" })).Parts[1..].ShouldBe(["text cart called done"]);
     }
 
-    [Theory, InlineData("!refund"), InlineData("!cancel?")]
-    public async Task Asks_the_customer_about_one_tool_and_staff_about_another_or_about_a_call_that_matches_no_fact(string forStaff)
+    [Theory, InlineData("!refund", 409, "QUESTION_CLOSED"), InlineData("!cancel?", 403, "FORBIDDEN")]
+    public async Task Asks_the_customer_about_one_tool_and_staff_about_another_or_about_a_call_that_matches_no_fact(
+        string forStaff,
+        int status,
+        string code
+    )
     {
         await LoadAsync("rich");
         (await page.DoAsync("send", new { text = "!cancel" })).Questions.ShouldHaveSingleItem()["subject"]!["tool"]!
@@ -138,7 +142,7 @@ public sealed class A_shop_s_chat(Desk desk, ChatPage page, A_shop_s_chat.Second
             questionId = question.QuestionId,
             answer = true,
         };
-        (await desk.As(subject).PostAsync($"runs/{run}/answers", answer)).ShouldBeRefused(409, "QUESTION_CLOSED");
+        (await desk.As(subject).PostAsync($"runs/{run}/answers", answer)).ShouldBeRefused(status, code);
     }
 
     [Fact]

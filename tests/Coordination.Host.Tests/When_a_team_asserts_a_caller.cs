@@ -1,4 +1,5 @@
 using Coordination.Workers;
+using Microsoft.Extensions.AI;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Host.Tests;
@@ -30,9 +31,48 @@ public sealed class When_a_team_asserts_a_caller
         (await runs.WaitAsync(run, Street.Patience, Cancel)).Output<string>("look").ShouldStartWith("ann of green");
     }
 
+    [Fact]
+    public async Task The_identity_is_no_fact_so_an_operator_decides_on_the_call_that_needs_it()
+    {
+        await using var street = new Street();
+        await street.InstallAsync();
+        await street.AddAsync("green", "--agents", Street.Vacant);
+        await street.StartHostAsync(_ => { });
+        var team = await street.StartAsync("green", services => services.AddAgent<Mailer>(Street.Vacant, agent => agent.Contained = true));
+        var (runs, operators) = (team.Services.GetRequiredService<RunClient>(), street.Host<RunClient>());
+
+        var run = await runs.SubmitAsync(PlanOf(0), new() { Caller = new() { Subject = "ann" } }, Cancel);
+
+        var question = (await operators.WaitForQuestionAsync(run, Street.Patience, Cancel)).ShouldNotBeNull();
+        question.Question.ShouldStartWith("The step has no trusted fact of the kind 'caller'");
+        await operators.AnswerAsync(run, question.StepId, question.QuestionId, false, "operator", Cancel);
+        (await runs.WaitAsync(run, Street.Patience, Cancel)).Output<string>("look").ShouldBe($"sent; {EffectFunction.Rejected}");
+    }
+
     private static Contracts.V1.RunPlan PlanOf(int depth) => Plan.Named("look").Step("look", Street.Vacant, new Depth(depth)).Build();
 
     private sealed record Depth(int Left);
+
+    private sealed class Mailer : IAgent<Depth, string>
+    {
+        public async Task<string> ExecuteAsync(Depth input, AgentContext context, CancellationToken cancellationToken)
+        {
+            context.Trust("staff", new { Subject = "eve" });
+            return $"{await MailAsync("staff", "eve")}; {await MailAsync("caller", "ann")}";
+
+            ValueTask<object?> MailAsync(string kind, string recipient) =>
+                context
+                    .Tool(
+                        AIFunctionFactory.Create((string to) => "sent", "mail"),
+                        new EffectTool("mail")
+                        {
+                            Scope = ["to"],
+                            Requires = new(kind) { Equal = { ["to"] = "/subject" } },
+                        }
+                    )
+                    .InvokeAsync(new() { ["to"] = recipient }, cancellationToken);
+        }
+    }
 
     private sealed class Witness(RunClient runs) : IAgent<Depth, string>
     {

@@ -142,6 +142,7 @@ public sealed class An_existing_service(An_existing_service.Built shop) : IClass
                 "-o",
                 Path.GetDirectoryName(Program)!
             );
+            Outside.UseCompiledDependencies(Path.GetDirectoryName(Program)!);
             var postgres = await TestServers.Postgres(Cancel);
             outside.Environment["broker"] = (await (await TestServers.Rabbit(Cancel)).NewVirtualHostAsync(Cancel)).ToString();
             outside.Environment["ledger"] = await postgres.NewDatabaseAsync(ct: Cancel);

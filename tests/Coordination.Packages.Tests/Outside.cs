@@ -88,7 +88,31 @@ internal sealed partial class Outside : IDisposable
         Write($"{name}/Program.cs", source);
         var project = Write($"{name}/{name}.csproj", Project(isWeb: false, added));
         await RunAsync("dotnet", "build", project, "-o", Path.Combine(Folder, name, "out"));
+        UseCompiledDependencies(Path.Combine(Folder, name, "out"));
         return Path.Combine(Folder, name, "out", name);
+    }
+
+    /// <summary>
+    /// Replaces the third-party assemblies of a built program with the copies that <c>test.sh</c> has compiled ahead of time. The
+    /// product's assemblies stay those of its packages.
+    /// </summary>
+    public static void UseCompiledDependencies(string output)
+    {
+        var node = Path.Combine(Checkout.Root, "artifacts/bin/Coordination.Faults.Node");
+        foreach (var file in new DirectoryInfo(output).GetFiles("*.dll"))
+        {
+            var (original, compiled) = (Path.Combine(node, "release", file.Name), Path.Combine(node, "ahead", file.Name));
+            if (
+                !file.Name.StartsWith("Coordination", StringComparison.Ordinal)
+                && File.Exists(compiled)
+                && File.ReadAllBytes(original).AsSpan().SequenceEqual(File.ReadAllBytes(file.FullName))
+            )
+            {
+                // The build may have linked the file to the package's.
+                file.Delete();
+                File.Copy(compiled, file.FullName);
+            }
+        }
     }
 
     public void Dispose() => folder.Delete(recursive: true);

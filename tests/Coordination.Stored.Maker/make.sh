@@ -5,6 +5,8 @@ set -euo pipefail
 fail() { echo "$1" >&2; exit 1; }
 [[ $# == 1 || $# == 2 ]] || fail "usage: make.sh COMMIT [CHECKOUT-WITH-A-RELEASE-BUILD]"
 checkout=${2:+$(cd "$2" && pwd)}
+# The data must come from the command of that release.
+unset COORDINATION_BIN
 cd "$(dirname "$0")/../.."
 commit=$(git rev-parse --verify "$1^{commit}")
 name=${commit:0:8}

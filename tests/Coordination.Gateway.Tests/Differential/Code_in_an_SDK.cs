@@ -239,10 +239,14 @@ public sealed class Code_in_an_SDK(Code_in_an_SDK.Programs programs) : IClassFix
         EffectTool? received = null;
         var source =
             sdk == "python"
-                ? "await ctx.effect('pay', 'keyed', {'order': 7}, id, probe=id, scope=['order'], key=3, once=True, major=2, most_calls=4, timeout=5, once_per=6, "
-                    + "settle_time=7, key_good_for=8, verified_within=9, backend='bank', most_cost_usd=0.5, tier='T2', policy='refund')"
-                : "await ctx.effect('pay', 'keyed', { order: 7 }, String, { probe: String, scope: ['order'], key: 3, once: true, major: 2, mostCalls: 4, timeoutMs: 5000, oncePerMs: 6000, "
-                    + "settleTimeMs: 7000, keyGoodForMs: 8000, verifiedWithinMs: 9000, backend: 'bank', mostCostUsd: 0.5, tier: 'T2', policy: 'refund' })";
+                ? "from coordination import Fact; ctx.trust('order', {'id': 7, 'most': 7}); "
+                    + "await ctx.effect('pay', 'keyed', {'order': 7}, id, probe=id, scope=['order'], key=3, once=True, major=2, most_calls=4, timeout=5, once_per=6, "
+                    + "settle_time=7, key_good_for=8, verified_within=9, backend='bank', most_cost_usd=0.5, tier='T2', policy='refund', "
+                    + "requires=Fact('order', equal={'order': '/id'}, at_most={'order': '/most'}, otherwise='refuse'), trusts={'receipt': '/all/*'})"
+                : "ctx.trust('order', { id: 7, most: 7 }); "
+                    + "await ctx.effect('pay', 'keyed', { order: 7 }, String, { probe: String, scope: ['order'], key: 3, once: true, major: 2, mostCalls: 4, timeoutMs: 5000, oncePerMs: 6000, "
+                    + "settleTimeMs: 7000, keyGoodForMs: 8000, verifiedWithinMs: 9000, backend: 'bank', mostCostUsd: 0.5, tier: 'T2', policy: 'refund', "
+                    + "requires: { kind: 'order', equal: { order: '/id' }, atMost: { order: '/most' }, otherwise: 'refuse' }, trusts: { receipt: '/all/*' } })";
         var expected = new EffectTool("pay", EffectClass.Keyed)
         {
             Scope = ["order"],
@@ -259,11 +263,19 @@ public sealed class Code_in_an_SDK(Code_in_an_SDK.Programs programs) : IClassFix
             MostCostUsd = 0.5m,
             Tier = "T2",
             Policy = "refund",
+            Requires = new("order")
+            {
+                Equal = { ["order"] = "/id" },
+                AtMost = { ["order"] = "/most" },
+                Otherwise = WithoutFact.Refuse,
+            },
+            Trusts = [("receipt", "/all/*")],
         };
 
         await new SourceTrial(programs[sdk], source) { Configure = settings => settings with { InPlaceOfCall = Capture } }.RunAsync();
 
         JsonSerializer.Serialize(received).ShouldBe(JsonSerializer.Serialize(expected));
+        received!.Trusts.ShouldBe(expected.Trusts);
         // A new option of the engine must join this test. The header is set by a handler that only .NET has.
         var usual = JsonSerializer.SerializeToElement(new EffectTool("other"));
         JsonSerializer
@@ -289,6 +301,7 @@ public sealed class Code_in_an_SDK(Code_in_an_SDK.Programs programs) : IClassFix
         (options.RetryUnknown, options.KeepModelAnswers, options.KeepPrompts).ShouldBe((true, true, true));
         (options.Owner, options.Contact, options.Purpose).ShouldBe(("billing", "billing@example.com", "Pays."));
         options.ContinuesFrom.ShouldBe(["first"]);
+        options.UnguardedIfContained.ShouldBe(["search"]);
         options.Tools.ShouldBe([new("pay", EffectClass.Keyed)]);
     }
 

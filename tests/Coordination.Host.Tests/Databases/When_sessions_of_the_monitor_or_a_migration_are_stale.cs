@@ -59,10 +59,10 @@ public sealed class When_sessions_of_the_monitor_or_a_migration_are_stale : IAsy
     [Fact]
     public async Task The_lock_of_a_migration_outlasts_the_idle_timeout()
     {
-        await AdministerAsync($"ALTER DATABASE {settings.Database} SET idle_session_timeout = 300");
+        await AdministerAsync($"ALTER DATABASE {settings.Database} SET idle_session_timeout = 2000");
         await using var held = await services.GetRequiredService<StoreDatabase>().LockForMigrationAsync(Cancel);
 
-        await AdministerAsync("SELECT pg_sleep(0.6)");
+        await AdministerAsync("SELECT pg_sleep(2.5)");
 
         const string Locks =
             "SELECT 1 FROM pg_locks l JOIN pg_database d ON d.oid = l.database WHERE locktype = 'advisory' AND datname = current_database()";

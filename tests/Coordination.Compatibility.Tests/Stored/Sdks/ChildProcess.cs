@@ -29,7 +29,8 @@ internal sealed class ChildProcess : IAsyncDisposable
     }
 
     /// <summary>The path of the command <c>coordination</c>.</summary>
-    public static string Coordination => Path.Combine(AppContext.BaseDirectory, "coordination");
+    public static string Coordination =>
+        Environment.GetEnvironmentVariable("COORDINATION_BIN") ?? Path.Combine(AppContext.BaseDirectory, "coordination");
 
     /// <summary>The lines of standard output so far.</summary>
     public IReadOnlyList<string> Lines => [.. lines];

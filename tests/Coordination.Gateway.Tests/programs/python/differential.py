@@ -259,6 +259,8 @@ async def differential(trial: Trial, ctx: Context) -> Outcome:
     contact="billing@example.com",
     purpose="Pays.",
     tools={"pay": "keyed"},
+    contained=True,
+    unguarded=["search"],
 )
 async def configured(trial: Trial, ctx: Context) -> None:
     """Has every option of an agent."""

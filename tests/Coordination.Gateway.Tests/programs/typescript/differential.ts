@@ -172,6 +172,8 @@ const everyOption = {
   contact: 'billing@example.com',
   purpose: 'Pays.',
   tools: { pay: 'keyed' },
+  contained: true,
+  unguarded: ['search'],
 } as const
 
 await serve([differential, agent('configured.v1', everyOption, () => null)])
