@@ -53,7 +53,7 @@ def test_an_uncaught_failure_goes_back_by_its_reference_even_from_a_task_group()
     @agent("a.v1")
     async def grouped(_: None, ctx: Context) -> None:
         async with asyncio.TaskGroup() as group:
-            group.create_task(ctx.read("look", None, asyncio.Event().wait))
+            group.create_task(ctx.read("lookup", None, asyncio.Event().wait))
 
     async def script(gateway: ScriptedGateway) -> None:
         await gateway.start()

@@ -52,7 +52,7 @@ def outcome_of(code: Any, **call: Any) -> Any:
     "call",
     [
         lambda ctx: ctx.effect("write", "keyed", None, tenant),
-        lambda ctx: ctx.read("look", None, tenant),
+        lambda ctx: ctx.read("lookup", None, tenant),
         lambda ctx: ctx.tool(tenant, "pure")(),
         lambda ctx: ctx.tool(plain_tenant, "pure")(),
     ],
@@ -84,7 +84,7 @@ def test_its_own_requests_do_not_follow_those_of_its_caller() -> None:
 def test_a_time_limit_ends_its_wait_for_a_thread() -> None:
     released = threading.Event()
 
-    async def impatient() -> str:
+    async def wait_with_timeout() -> str:
         try:
             await asyncio.wait_for(asyncio.to_thread(released.wait, 20), 0.01)
         except TimeoutError:
@@ -93,7 +93,7 @@ def test_a_time_limit_ends_its_wait_for_a_thread() -> None:
 
     async def code(ctx: Context) -> None:
         try:
-            await ctx.read("slow", None, impatient)
+            await ctx.read("slow", None, wait_with_timeout)
         finally:
             released.set()
 
@@ -150,8 +150,8 @@ def test_one_that_blocks_the_event_loop_is_named_in_the_log(
 ) -> None:
     monkeypatch.setattr(_effects, "_BLOCKING_SECONDS", -1)
 
-    assert outcome_of(lambda ctx: ctx.read("look", None, plain_tenant))["value"] == "nobody"
-    assert "'look' has blocked" in caplog.text
+    assert outcome_of(lambda ctx: ctx.read("lookup", None, plain_tenant))["value"] == "nobody"
+    assert "'lookup' has blocked" in caplog.text
 
 
 def test_a_partial_of_a_plain_function_is_a_tool_that_hides_its_bound_arguments() -> None:
@@ -172,10 +172,10 @@ def test_a_partial_of_a_plain_function_is_a_tool_that_hides_its_bound_arguments(
 
 @pytest.mark.parametrize(("run", "recorded"), [(None, {"run": None}), (RunContextWrapper(object()), {})])
 def test_an_injected_argument_is_recorded_only_if_it_is_json(run: Any, recorded: Any) -> None:
-    async def look(run: RunContextWrapper[object] | None) -> bool:
+    async def lookup(run: RunContextWrapper[object] | None) -> bool:
         return run is None
 
-    ended = outcome_of(lambda ctx: ctx.tool(look, "pure")(run))
+    ended = outcome_of(lambda ctx: ctx.tool(lookup, "pure")(run))
 
     assert (ended["args"], ended["value"]) == (recorded, run is None)
 

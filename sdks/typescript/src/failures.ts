@@ -8,7 +8,7 @@ import type { DeliveredError } from './protocol.ts'
 import { SchemaError } from './schema.ts'
 import { describe, impersonate, numberOf, type Thrown } from './thrown.ts'
 
-const MOST_CHARACTERS = 32_000
+const MAX_CHARACTERS = 32_000
 
 const FAILURES: Record<string, typeof Failure> = {
   effect: EffectFailure,
@@ -135,5 +135,5 @@ function isObject(value: unknown): value is JsonObject {
 }
 
 function writable(text: string): string {
-  return String(text).slice(0, MOST_CHARACTERS).toWellFormed()
+  return String(text).slice(0, MAX_CHARACTERS).toWellFormed()
 }

@@ -1,4 +1,4 @@
-// Tells a scope's guards about the timers, the races and the unhandled errors of its code.
+// Notifies a scope's guards of the timers, the races and the unhandled errors of its code.
 
 import { createHook } from 'node:async_hooks'
 import type { Guards, Timer } from './guards.ts'

@@ -15,8 +15,8 @@ import { UnrecordedWork } from './unrecorded.ts'
 // A test may replace the timers later.
 const { setImmediate, setTimeout } = timers
 
-const MOST_REQUEST_BYTES = 48 * 1024 * 1024
-const MOST_REFUSALS = 100
+const MAX_REQUEST_BYTES = 48 * 1024 * 1024
+const MAX_REFUSALS = 100
 /** How long a function may go on after one of its callbacks has thrown. It may be waiting for that very callback. */
 const CALLBACK_GRACE_MS = 5000
 
@@ -180,7 +180,7 @@ export class Scope {
   /** Makes a one-way request, and returns its id. */
   notify(op: string, members: JsonObject = {}): number {
     if (!members.error) this.unrecorded.checkIds(op, () => encode(members))
-    for (const problem of this.unrecorded.untold.splice(0)) this.#append('unrecorded', { problem })
+    for (const problem of this.unrecorded.unreported.splice(0)) this.#append('unrecorded', { problem })
     return this.#append(op, members)
   }
 
@@ -213,7 +213,7 @@ export class Scope {
     // Encoding now throws in the caller, and keeps later changes of the arguments out of the request.
     const line = encode({ op, ...members, id: this.#lastId + 1, after: flow?.scope === this ? flow.after : 0 })
     const bytes = Buffer.byteLength(line)
-    if (bytes > MOST_REQUEST_BYTES) throw new RangeError(`A request has ${bytes} bytes of JSON. The limit is ${MOST_REQUEST_BYTES}.`)
+    if (bytes > MAX_REQUEST_BYTES) throw new RangeError(`A request has ${bytes} bytes of JSON. The limit is ${MAX_REQUEST_BYTES}.`)
     if (!this.#silent) {
       this.#batch.push(line)
       this.guards.requested(op, members)
@@ -277,7 +277,7 @@ export class Scope {
     const pending = new Pending<T>(this, 0, op, {}, [])
     const count = (refusals.get(signal) ?? 0) + 1
     refusals.set(signal, count)
-    if (count <= MOST_REFUSALS) pending.cancel(signal.reason)
+    if (count <= MAX_REFUSALS) pending.cancel(signal.reason)
     return pending
   }
 

@@ -26,13 +26,13 @@ export interface Tested {
 export class TestGateway {
   readonly #token = randomBytes(32).toString('hex')
   readonly #answers = new Map<unknown, (answer: Tested) => void>()
-  readonly #patienceMs: number
+  readonly #timeoutMs: number
   readonly #worker: Worker
   readonly #process: ChildProcessByStdio<null, Readable, null>
   readonly #exited: Promise<unknown>
 
-  constructor(agents: readonly Served[], defaults: string | undefined, patienceMs: number, mcp?: string) {
-    this.#patienceMs = patienceMs
+  constructor(agents: readonly Served[], defaults: string | undefined, timeoutMs: number, mcp?: string) {
+    this.#timeoutMs = timeoutMs
     this.#worker = new Worker(agents, { defaults, onMessage: message => this.#answers.get(message.id)?.(message) })
     this.#process = spawn(findCommand(), ['gateway', '--test', '--listen', '127.0.0.1:0', ...(mcp ? ['--mcp', mcp] : [])], {
       env: { ...process.env, COORDINATION_GATEWAY_TOKEN: this.#token },
@@ -75,7 +75,7 @@ export class TestGateway {
 
   #inTime<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => reject(new GatewayError("The test's gateway does not answer.")), this.#patienceMs)
+      const timer = setTimeout(() => reject(new GatewayError("The test's gateway does not answer.")), this.#timeoutMs)
       void work.then(resolve, reject).finally(() => clearTimeout(timer))
     })
   }

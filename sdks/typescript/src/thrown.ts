@@ -4,10 +4,10 @@ import { EffectFailure, type Failure } from './errors.ts'
 import { encode, type JsonObject } from './json.ts'
 import { membersOf, record, restore } from './values.ts'
 
-const MOST_DEPTH = 3
-const MOST_TEXT = 2000
-const MOST_VALUE_BYTES = 4000
-const MOST_BYTES = 24_000
+const MAX_DEPTH = 3
+const MAX_TEXT = 2000
+const MAX_VALUE_BYTES = 4000
+const MAX_BYTES = 24_000
 
 /** The members in which clients keep their requests, with the credentials. */
 const OF_CLIENTS = /^_|^(config|request|response|options|cause|stack|message)$|header|cookie|auth|token|secret|password/i
@@ -43,16 +43,16 @@ export function describe(error: object, depth = 0): Thrown {
   for (let owner = Object.getPrototypeOf(error); owner; owner = Object.getPrototypeOf(owner)) classes.push(owner.constructor.name)
   const { message = '', response, cause, errors } = error as JsonObject
   const status = (response as JsonObject | undefined)?.status
-  const text = String(message).slice(0, MOST_TEXT).toWellFormed()
+  const text = String(message).slice(0, MAX_TEXT).toWellFormed()
   const described = { classes, text, responseStatus: typeof status === 'number' ? status : undefined }
-  const isNested = (one: unknown): one is Error => depth < MOST_DEPTH && one instanceof Error
+  const isNested = (one: unknown): one is Error => depth < MAX_DEPTH && one instanceof Error
   const names = new Set(['name', ...membersOf(error), ...Object.getOwnPropertyNames(error)])
   const details = {
     members: Object.fromEntries([...names].flatMap(name => smallMember(error as JsonObject, name))),
     cause: isNested(cause) ? describe(cause, depth + 1) : undefined,
     errors: Array.isArray(errors) && errors.every(isNested) ? errors.map(one => describe(one, depth + 1)) : undefined,
   }
-  return Buffer.byteLength(encode(details)) <= MOST_BYTES ? { ...described, ...details } : described
+  return Buffer.byteLength(encode(details)) <= MAX_BYTES ? { ...described, ...details } : described
 }
 
 /** Gives an error the text and the data of the original, and lets it pass for an instance of the original's classes. */
@@ -84,7 +84,7 @@ function smallMember(error: JsonObject, name: string): [string, unknown][] {
     // Zod's classes know their instances by this set.
     const given = name === '_zod' ? { traits: (error[name] as JsonObject).traits } : OF_CLIENTS.test(name) ? undefined : error[name]
     const value = record(given)
-    return value !== undefined && encode(value).length <= MOST_VALUE_BYTES ? [[name, value]] : []
+    return value !== undefined && encode(value).length <= MAX_VALUE_BYTES ? [[name, value]] : []
   } catch {
     return []
   }

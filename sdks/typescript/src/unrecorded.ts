@@ -1,6 +1,6 @@
 // Notices work of an agent that a replay would repeat. The gateway decides whether the step goes on.
 
-const MOST_IDS = 200
+const MAX_IDS = 200
 const SHORT_TEXT = 4096
 
 const PLACES: Record<string, string> = {
@@ -15,19 +15,19 @@ const PLACES: Record<string, string> = {
   return: 'the output',
 }
 
-/** What one scope has found, and has not yet told the gateway. */
+/** What one scope has found, and has not yet reported to the gateway. */
 export class UnrecordedWork {
-  readonly untold: string[] = []
+  readonly unreported: string[] = []
   readonly #known = new Set<string>()
   readonly #ids: string[] = []
 
   note(problem: string): void {
-    if (!this.#known.has(problem)) this.untold.push(problem)
+    if (!this.#known.has(problem)) this.unreported.push(problem)
     this.#known.add(problem)
   }
 
   drew(id: string): void {
-    if (this.#ids.push(id) > MOST_IDS) this.#ids.shift()
+    if (this.#ids.push(id) > MAX_IDS) this.#ids.shift()
   }
 
   /** An id matters only where something depends on it, so one that is merely logged is not reported. */

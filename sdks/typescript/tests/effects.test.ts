@@ -54,12 +54,14 @@ test('a connection that breaks under fetch is reported as broken', async () => {
 
 test('a delivered failure returns its ref, also from inside another error', async () => {
   const gateway = await gatewayFor(ctx =>
-    ctx.read('look', null, () => 1).catch(cause => Promise.reject(new Error(cause instanceof EffectFailure ? cause.tool : '', { cause }))),
+    ctx
+      .read('lookup', null, () => 1)
+      .catch(cause => Promise.reject(new Error(cause instanceof EffectFailure ? cause.tool : '', { cause }))),
   )
   await gateway.start()
 
-  expect(await gateway.deliver(1, { error: { kind: 'effect', tool: 'look', ref: 7 } })).toMatchObject([
-    { error: { message: 'look', ref: 7 } },
+  expect(await gateway.deliver(1, { error: { kind: 'effect', tool: 'lookup', ref: 7 } })).toMatchObject([
+    { error: { message: 'lookup', ref: 7 } },
   ])
 })
 

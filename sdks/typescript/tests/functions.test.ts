@@ -10,8 +10,8 @@ const tenant = () => tenants.getStore() ?? 'nobody'
 
 test.each<[string, (ctx: Context) => Promise<unknown>]>([
   ['an effect', ctx => ctx.effect('write', 'keyed', {}, tenant)],
-  ['a read', ctx => ctx.read('look', {}, tenant)],
-  ['a tool', ctx => ctx.tool('look', 'pure', tenant)({})],
+  ['a read', ctx => ctx.read('lookup', {}, tenant)],
+  ['a tool', ctx => ctx.tool('lookup', 'pure', tenant)({})],
 ])('%s sees the stores that its caller had', async (_, call) => {
   const gateway = await gatewayFor(ctx => Promise.all(['acme', 'globex'].map(name => tenants.run(name, () => call(ctx)))))
   await gateway.start()
@@ -33,7 +33,7 @@ test('its own requests do not follow those of its caller', async () => {
 
 test('a tool gets the further arguments of its framework, which are not recorded', async () => {
   const gateway = await gatewayFor(ctx => {
-    const execute = ctx.tool('look', 'pure', (_: { order: number }, { injected }) => (injected[0] as Map<string, string>).get('id'))
+    const execute = ctx.tool('lookup', 'pure', (_: { order: number }, { injected }) => (injected[0] as Map<string, string>).get('id'))
     return execute({ order: 7 }, new Map([['id', 'call-1']]))
   })
 

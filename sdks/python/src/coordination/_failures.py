@@ -15,7 +15,7 @@ from ._json import JsonObject, dump, encode, load, members, milliseconds
 from ._values import Unrecordable
 from .errors import ChildRunFailure, EffectFailure, Failure, InvalidRequest, PermanentFailure, TransientFailure
 
-_MOST_CHARACTERS = 32_000
+_MAX_CHARACTERS = 32_000
 _NOT_JSON = ("Unable to serialize unknown type", "Out of range float values")
 
 # By name, because the SDK does not import these clients: httpx, aiohttp, requests, openai and anthropic.
@@ -87,8 +87,8 @@ def to_wire(error: BaseException) -> JsonObject:
     return {
         "kind": "unknown",
         "type": type(error).__name__,
-        "message": _writable(str(error)[:_MOST_CHARACTERS]),
-        "traceback": _writable(_traceback(error)[-_MOST_CHARACTERS:]),
+        "message": _writable(str(error)[:_MAX_CHARACTERS]),
+        "traceback": _writable(_traceback(error)[-_MAX_CHARACTERS:]),
         **(_own_facts(error) or _value_facts(error) or _network_facts(error)),
     }
 

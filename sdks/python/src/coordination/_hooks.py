@@ -15,7 +15,7 @@ from ._unrecorded import IS_ALLOWED
 
 _REQUEST_LINE = re.compile(rb"([A-Z]{3,7}) (\S+) HTTP/1\.[01]\r\n")
 _TLS_RECORD = re.compile(rb"[\x14-\x17]\x03")
-_MOST_HEAD_BYTES = 8_192
+_MAX_HEAD_BYTES = 8_192
 _UUID_BYTES = 16
 
 _TELEMETRY_PATH = re.compile(
@@ -63,7 +63,7 @@ def _watched_parts(send: Callable[..., Any]) -> Callable[..., Any]:
 
 def _note_bytes(scope: Scope, channel: object, data: Any) -> None:
     # The event loop wakes itself with this byte.
-    if (head := bytes(data[:_MOST_HEAD_BYTES])) in (b"", b"\0") or _TLS_RECORD.match(head):
+    if (head := bytes(data[:_MAX_HEAD_BYTES])) in (b"", b"\0") or _TLS_RECORD.match(head):
         return
     line = _REQUEST_LINE.match(head)
     if not line and id(channel) in scope.channels:

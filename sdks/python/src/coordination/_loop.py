@@ -14,7 +14,7 @@ Args = TypeVarTuple("Args")
 
 
 class ActivationLoop(asyncio.SelectorEventLoop):
-    """Tells each scope about its callbacks, tasks and thread jobs. It overrides only public methods."""
+    """Notifies each scope of its callbacks, tasks and thread jobs. It overrides only public methods."""
 
     def call_soon(
         self, callback: Callable[[*Args], object], *args: *Args, context: Context | None = None

@@ -26,7 +26,7 @@ FROM_THREAD: ContextVar[bool] = ContextVar("coordination.from_thread", default=F
 TIME_LIMITS: ContextVar[tuple[asyncio.TimerHandle, ...]] = ContextVar("coordination.time_limits", default=())
 """The timers of the enclosing `asyncio.timeout` and `wait_for`, which a suspension would lose."""
 
-_MOST_REQUEST_BYTES = 48 * 1024 * 1024
+_MAX_REQUEST_BYTES = 48 * 1024 * 1024
 _NULLABLE = {"value", "args", "input", "payload"}
 _PLACES = {
     "effect": "an effect's arguments",
@@ -247,16 +247,16 @@ class Scope:
     def _post(self, op: str, members: JsonObject) -> int:
         if self.unrecorded.has_ids and op in _PLACES and "error" not in members:
             self.unrecorded.check_ids(encode(members), _PLACES[op])
-        while self.unrecorded.untold:
-            self._append("unrecorded", self.unrecorded.untold.popleft())
+        while self.unrecorded.unreported:
+            self._append("unrecorded", self.unrecorded.unreported.popleft())
         return self._append(op, members)
 
     def _append(self, op: str, members: JsonObject) -> int:
         request = {name: value for name, value in members.items() if value is not None or name in _NULLABLE}
         # Encoding now raises in the caller, and keeps later changes of the arguments out of the request.
         line = encode({"op": op, **request, "id": self._last_id + 1, "after": AFTER.get()})
-        if len(line) > _MOST_REQUEST_BYTES:
-            raise ValueError(f"A request has {len(line)} bytes of JSON. The limit is {_MOST_REQUEST_BYTES}.")
+        if len(line) > _MAX_REQUEST_BYTES:
+            raise ValueError(f"A request has {len(line)} bytes of JSON. The limit is {_MAX_REQUEST_BYTES}.")
         self._last_id += 1
         if not self.closed:
             self._batch.append(line)

@@ -11,10 +11,10 @@ from . import _values
 from ._json import Json, JsonObject, encode
 from .errors import EffectFailure
 
-_MOST_DEPTH = 3
-_MOST_TEXT = 2_000
-_MOST_VALUE_BYTES = 4_000
-_MOST_BYTES = 24_000
+_MAX_DEPTH = 3
+_MAX_TEXT = 2_000
+_MAX_VALUE_BYTES = 4_000
+_MAX_BYTES = 24_000
 _OF_CLIENTS = re.compile(
     r"^_?(config|request|request_info|response|options)$|header|cookie|auth|token|secret|password", re.IGNORECASE
 )
@@ -54,16 +54,16 @@ def describe(error: BaseException, depth: int = 0) -> JsonObject:
     status = getattr(getattr(error, "response", None), "status_code", None)
     described = {
         "classes": [_values.name_of(kind) for kind in type(error).__mro__ if issubclass(kind, Exception)],
-        "text": str(error)[:_MOST_TEXT].encode(errors="backslashreplace").decode(),
+        "text": str(error)[:_MAX_TEXT].encode(errors="backslashreplace").decode(),
         "responseStatus": status if isinstance(status, int) else None,
     }
     attributes = {name: value for name, value in vars(error).items() if not _OF_CLIENTS.search(name)}
     details = _small(_parts(error)) | {"attributes": _small(attributes)}
-    if depth < _MOST_DEPTH and isinstance(error.__cause__, Exception):
+    if depth < _MAX_DEPTH and isinstance(error.__cause__, Exception):
         details["cause"] = describe(error.__cause__, depth + 1)
-    if depth < _MOST_DEPTH and isinstance(error, ExceptionGroup):
+    if depth < _MAX_DEPTH and isinstance(error, ExceptionGroup):
         details["exceptions"] = [describe(one, depth + 1) for one in error.exceptions]
-    return described | details if len(encode(details)) <= _MOST_BYTES else described
+    return described | details if len(encode(details)) <= _MAX_BYTES else described
 
 
 def restore(thrown: JsonObject, failure: EffectFailure) -> EffectFailure:
@@ -142,6 +142,6 @@ def _small(values: dict[str, Any]) -> dict[str, Json]:
     kept = {}
     for name, value in values.items():
         with suppress(Exception):
-            if len(encode(written := _values.record(value))) <= _MOST_VALUE_BYTES:
+            if len(encode(written := _values.record(value))) <= _MAX_VALUE_BYTES:
                 kept[name] = written
     return kept

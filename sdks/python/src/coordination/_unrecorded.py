@@ -14,18 +14,18 @@ from ._json import JsonObject
 
 IS_ALLOWED: ContextVar[bool] = ContextVar("coordination.allows_unrecorded", default=False)
 
-_MOST_IDS = 200
+_MAX_IDS = 200
 _SHORT_TEXT = 4_096
 _CONTAINERS = (list, dict, set)
 
 
 class UnrecordedWork:
-    """What one scope has found, and has not yet told the gateway. A thread of the scope may add to it."""
+    """What one scope has found, and has not yet reported to the gateway. A thread of the scope may add to it."""
 
     def __init__(self) -> None:
-        self.untold: deque[JsonObject] = deque()
+        self.unreported: deque[JsonObject] = deque()
         self._known: set[str] = set()
-        self._ids: deque[tuple[bytes, bytes]] = deque(maxlen=_MOST_IDS)
+        self._ids: deque[tuple[bytes, bytes]] = deque(maxlen=_MAX_IDS)
 
     @property
     def has_ids(self) -> bool:
@@ -34,7 +34,7 @@ class UnrecordedWork:
     def note(self, problem: str, *, is_lost: bool = False) -> None:
         if problem not in self._known:
             self._known.add(problem)
-            self.untold.append({"problem": problem, "isLost": is_lost})
+            self.unreported.append({"problem": problem, "isLost": is_lost})
 
     def drew(self, random: bytes) -> None:
         """Remember the two ends of a random id, which every spelling of a UUID has."""

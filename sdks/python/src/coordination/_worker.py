@@ -23,7 +23,7 @@ Served: TypeAlias = Agent[Any, Any] | Voter[Any]
 
 PROTOCOL = 2
 
-_MOST_LINE_BYTES = 64 * 1024 * 1024
+_MAX_LINE_BYTES = 64 * 1024 * 1024
 _CONNECT_SECONDS = 30
 _LATE_CALL_SECONDS = 5
 
@@ -197,7 +197,7 @@ async def _open(address: str) -> tuple[asyncio.StreamReader, asyncio.StreamWrite
     deadline = time.monotonic() + _CONNECT_SECONDS
     while True:
         try:
-            return await asyncio.open_connection(host.strip("[]"), int(port), limit=_MOST_LINE_BYTES)
+            return await asyncio.open_connection(host.strip("[]"), int(port), limit=_MAX_LINE_BYTES)
         except OSError as error:
             # A sidecar may start after its program.
             if not isinstance(error, ConnectionRefusedError) or time.monotonic() > deadline:

@@ -15,9 +15,9 @@ _PAUSE_SECONDS = 1.0
 class Api:
     """Every request that the client makes has a key or an id, so it is safe to repeat."""
 
-    def __init__(self, http: httpx.AsyncClient, patience: float) -> None:
+    def __init__(self, http: httpx.AsyncClient, retry_timeout: float) -> None:
         self.http = http
-        self._patience = patience
+        self._retry_timeout = retry_timeout
 
     async def send(
         self,
@@ -49,7 +49,7 @@ class Api:
                 if error.status not in (502, 503, 504):
                     raise error
                 pause = _PAUSE_SECONDS if error.retry_after is None else error.retry_after
-            give_up_at = give_up_at or time.monotonic() + self._patience
+            give_up_at = give_up_at or time.monotonic() + self._retry_timeout
             if time.monotonic() + pause > give_up_at:
                 raise error
             await asyncio.sleep(pause)
