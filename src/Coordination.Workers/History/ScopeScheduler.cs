@@ -71,6 +71,7 @@ internal sealed partial class ScopeScheduler
         }
         else if (recorded is not null)
         {
+            Step.Repeated?.Invoke(recorded);
             return recorded;
         }
 

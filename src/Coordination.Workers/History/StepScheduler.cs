@@ -65,6 +65,9 @@ internal sealed class StepScheduler
     /// <summary>Is called under the lock with each request whose result the code gets, and with each checkpoint that it skips to.</summary>
     public Action<RequestState>? Delivered { get; set; }
 
+    /// <summary>Is called under the lock with each recorded request that the code makes again.</summary>
+    public Action<RequestState>? Repeated { get; set; }
+
     /// <summary>Null unless the step is a turn that has used its conversation's state.</summary>
     public TurnState? TurnState { get; set; }
 

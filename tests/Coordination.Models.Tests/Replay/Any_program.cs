@@ -34,6 +34,13 @@ public sealed class Any_program(ITestOutputHelper output)
     public async Task That_nests_checkpoint_loops_keeps_the_values_after_the_inner_loop() =>
         (await new Trial(156, Hops.None, isStrict: false).RunAsync()).ShouldBeTrue();
 
+    [Theory, InlineData(408), InlineData(443), InlineData(699), InlineData(1185), InlineData(1377)]
+    public async Task That_has_checkpoints_in_branches_or_functions_never_shows_a_starting_value_again(int seed)
+    {
+        (await new Trial(seed, Hops.None, isStrict: true).RunAsync()).ShouldBeTrue();
+        (await new Trial(seed, Hops.None, isStrict: false).RunAsync()).ShouldBeTrue();
+    }
+
     [Theory, InlineData(true), InlineData(false)]
     public Task That_names_its_branches_may_await_anything_outside_races(bool isStrict) =>
         CheckAsync(share: 22, leastUnheld: 90, seed => new Trial(seed, Hops.Named, isStrict), (trial, _) => trial.Holds == 0);

@@ -208,7 +208,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
             int[] turns = [.. loop.Select(record => JsonSerializer.Deserialize<int>(record.Result))];
             turns[^1].ShouldBe(3, loop.Key);
             if (hops == Hops.None && !loop.Key!.StartsWith(ProgramAgent.InFunction, StringComparison.Ordinal))
-                turns.ShouldBe([.. turns.Distinct().Order()], loop.Key);
+                turns.ShouldBe([.. turns.Order()], loop.Key);
         }
 
         if (program.Op is Op.Loop or Op.KeptLoop)

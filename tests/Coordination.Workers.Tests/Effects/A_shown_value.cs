@@ -114,6 +114,62 @@ public sealed class A_shown_value
     }
 
     [Fact]
+    public async Task Of_a_loop_is_not_replaced_by_its_start_when_a_parallel_loop_has_skipped_further()
+    {
+        var context = new TestAgentContext(journal);
+        await Task.WhenAll(LoopAsync(context, "long", turns: 4), LoopAsync(context, "short", turns: 2));
+        await ReadAsync(context, 1);
+
+        var next = await context.NextAttemptAsync();
+        await Task.WhenAll(LoopAsync(next, "long", turns: 4), LoopAsync(next, "short", turns: 2));
+        await ReadAsync(next, 1);
+        await ReadAsync(next, 2);
+
+        (next.Shown<int>("long"), next.Shown<int>("short")).ShouldBe((4, 2));
+
+        static async Task LoopAsync(AgentContext context, string name, int turns)
+        {
+            context.Show(name, 0);
+            for (var turn = context.Kept(name, 0); turn < turns; turn++)
+            {
+                await context.Read(name, new { turn }, _ => Task.FromResult(turn));
+                context.Show(name, turn + 1);
+                await context.KeepAsync(name, turn + 1);
+            }
+
+            await context.Read(name, new { turns }, _ => Task.FromResult(turns));
+        }
+    }
+
+    [Fact]
+    public async Task That_skipped_code_has_set_back_to_the_stored_one_stays_so()
+    {
+        var context = new TestAgentContext(journal);
+        await PollAsync(context);
+
+        var next = await context.NextAttemptAsync();
+        await PollAsync(next);
+        await ReadAsync(next, 3);
+
+        next.Shown<string>("status").ShouldBe("idle");
+
+        static async Task PollAsync(AgentContext context)
+        {
+            context.Show("status", "idle");
+            await context.Session.FlushAsync();
+            await ReadAsync(context, 1);
+            context.Show("status", "starting");
+            if (!context.Kept("started", false))
+            {
+                context.Show("status", "idle");
+                await context.KeepAsync("started", true);
+            }
+
+            await ReadAsync(context, 2);
+        }
+    }
+
+    [Fact]
     public async Task Of_a_retry_that_takes_a_shorter_path_counts_once_the_step_goes_on()
     {
         var context = new TestAgentContext(journal);

@@ -16,7 +16,7 @@ internal sealed class ShownValues
     private readonly Dictionary<string, Value> stored = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Value> latest = new(StringComparer.Ordinal);
 
-    /// <summary>The names whose latest value differs from the stored one.</summary>
+    /// <summary>The names whose latest value has not been stored.</summary>
     private readonly HashSet<string> changed = new(StringComparer.Ordinal);
 
     /// <summary>Keeps parallel commits from storing two values of a name in the wrong order.</summary>
@@ -30,7 +30,7 @@ internal sealed class ShownValues
     public ShownValues(StepJournal journal, IEnumerable<JournalRecord> recorded)
     {
         (this.journal, scheduler) = (journal, journal.Scheduler);
-        scheduler.Delivered = Advance;
+        (scheduler.Delivered, scheduler.Repeated) = (Advance, DropOutdated);
         foreach (var record in recorded)
         {
             if (ShownState.NameIn(record) is { } name)
@@ -39,6 +39,9 @@ internal sealed class ShownValues
             }
         }
     }
+
+    /// <summary>Whether the replay is over. A step without a history cannot tell that before its end.</summary>
+    private bool MayWrite => journal.Policy.HasHistory ? scheduler.Scopes.All(scope => scope.Replay.HasCaughtUp) : hasEnded;
 
     /// <summary>Returns what readers get if the step completes now.</summary>
     public Dictionary<string, byte[]> IfCompleted()
@@ -58,7 +61,7 @@ internal sealed class ShownValues
     /// <exception cref="ArgumentException">The step has too many names.</exception>
     public void Show(string name, byte[] json)
     {
-        var isInCall = scheduler.Current.Scope != scheduler.Root;
+        var flow = scheduler.Current;
         lock (scheduler.Gate)
         {
             if (hasEnded)
@@ -75,10 +78,18 @@ internal sealed class ShownValues
                 );
             }
 
-            stage |= isInCall ? 1 : 0;
+            stage |= flow.Scope == scheduler.Root ? 0 : 1;
+            var after = flow.After > 0 ? flow.After : flow.Scope.Caller?.Call?.Request.Number ?? 0;
+            var wasDue = MayWrite && changed.Contains(name) && IsNew(name, hasCompleted: false);
             var count = previous?.Position.Stage == stage ? previous.Position.Count + 1 : 1;
-            latest[name] = new Value(json, new ShownPosition(stage, count), scheduler.History.LastNumber);
-            NoteChange(name);
+            latest[name] = new Value(json, new ShownPosition(stage, count, after), scheduler.History.LastNumber);
+
+            // A return to the stored value needs its new position, or a replay that skips the return would end with the value before it.
+            if (!wasDue)
+            {
+                NoteChange(name);
+            }
+
             StartTimer();
         }
     }
@@ -127,10 +138,7 @@ internal sealed class ShownValues
     {
         lock (scheduler.Gate)
         {
-            // A step without a history cannot tell how far its replay has come.
-            var mayWrite =
-                changed.Count > 0 && (journal.Policy.HasHistory ? scheduler.Scopes.All(scope => scope.Replay.HasCaughtUp) : hasEnded);
-            return mayWrite
+            return changed.Count > 0 && MayWrite
                 ? [.. changed.Where(name => IsNew(name, scheduler.Root.HasCompleted)).Select(name => (name, latest[name]))]
                 : [];
         }
@@ -170,6 +178,13 @@ internal sealed class ShownValues
             stored.TryGetValue(name, out var old) && old.Json.AsSpan().SequenceEqual(latest[name].Json)
                 ? changed.Remove(name)
                 : changed.Add(name);
+
+    /// <summary>
+    /// Drops the values that precede a repeated request, if the stored ones follow it. Stages cannot tell that, because a parallel flow's
+    /// checkpoint advances them for all flows.
+    /// </summary>
+    private void DropOutdated(RequestState repeated) =>
+        changed.RemoveWhere(name => stored.TryGetValue(name, out var old) && old.Position.Follows(repeated, scheduler.History));
 
     private void Advance(RequestState delivered)
     {
