@@ -14,7 +14,8 @@ ENV NUGET_PACKAGES=/nuget RunAnalyzers=false
 WORKDIR /source
 
 # The project files first: packages are restored again only when these change.
-COPY global.json Directory.*.props Directory.*.targets BannedSymbols.txt .editorconfig ./
+COPY global.json Directory.*.props Directory.*.targets .editorconfig ./
+COPY eng eng
 COPY src/Coordination.Contracts/*.csproj src/Coordination.Contracts/packages.lock.json src/Coordination.Contracts/
 COPY src/Coordination.Store/*.csproj src/Coordination.Store/packages.lock.json src/Coordination.Store/
 COPY src/Coordination.Store.Sqlite/*.csproj src/Coordination.Store.Sqlite/packages.lock.json src/Coordination.Store.Sqlite/

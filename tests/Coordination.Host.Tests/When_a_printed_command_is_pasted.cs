@@ -65,7 +65,7 @@ public sealed class When_a_printed_command_is_pasted
             var json = JsonSerializer.SerializeToElement(text);
             var request = new OperationRequest
             {
-                Kind = OperationKind.RunAnswer,
+                Kind = AuditKind.RunAnswer,
                 Targets =
                 [
                     new OperationTarget
@@ -87,10 +87,10 @@ public sealed class When_a_printed_command_is_pasted
                 Reason = text,
             };
 
-            await CheckAsync(OperationKind.RunAnswer, Id, text, text, json.GetRawText());
-            await CheckAsync(OperationKind.EffectResolve, Id, text, text, text);
-            await CheckAsync(OperationKind.BallotAnswer, Id, text, text);
-            await CheckAsync(OperationKind.RunAgain, Id, text, text);
+            await CheckAsync(AuditKind.RunAnswer, Id, text, text, json.GetRawText());
+            await CheckAsync(AuditKind.EffectResolve, Id, text, text, text);
+            await CheckAsync(AuditKind.BallotAnswer, Id, text, text);
+            await CheckAsync(AuditKind.RunAgain, Id, text, text);
 
             async Task CheckAsync(string kind, params string[] values) =>
                 (await ValuesAsync(CommandLines.Of(request with { Kind = kind })!)).ShouldBe(values, ignoreOrder: true);
@@ -107,7 +107,7 @@ public sealed class When_a_printed_command_is_pasted
             CommandLines.Of(
                 new OperationRequest
                 {
-                    Kind = OperationKind.LetterRetry,
+                    Kind = AuditKind.DeadLetterRetry,
                     Targets = [.. Enumerable.Range(1, count).Select(letter => new OperationTarget { Letter = letter })],
                 }
             );

@@ -10,7 +10,7 @@ internal sealed class Solution : IDisposable
     /// <param name="projects">Names of its projects.</param>
     /// <param name="packages">Ids of the packages that each of them uses.</param>
     /// <param name="advisories">The index of a source of advisories.</param>
-    /// <param name="exceptions">Items as in Directory.Audit.props.</param>
+    /// <param name="exceptions">Items as in eng/Audit.props.</param>
     public Solution(string[] projects, string[] packages, string? advisories = null, string exceptions = "")
     {
         foreach (var rules in new[] { "Directory.Build.targets", "Directory.Solution.targets" })

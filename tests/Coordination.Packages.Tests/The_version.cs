@@ -12,9 +12,9 @@ public sealed class The_version : IDisposable
     private const string Repository = $"""
         export GIT_COMMITTER_DATE='{CommitTime} +0000' GIT_CONFIG_GLOBAL=/dev/null GIT_AUTHOR_NAME=test GIT_AUTHOR_EMAIL=test@example.org
         export GIT_COMMITTER_NAME=test GIT_COMMITTER_EMAIL=test@example.org
-        git init -q origin && cd origin && cp "$0/Directory.Version.targets" "$0/.gitattributes" .
+        git init -q origin && cd origin && mkdir eng && cp "$0/eng/Version.targets" eng && cp "$0/.gitattributes" .
         echo '<Project><PropertyGroup><BaseVersion>0.3</BaseVersion><Version>0.3.0</Version><PackageVersion>$(Version)</PackageVersion></PropertyGroup>
-          <Import Project="Directory.Version.targets" /></Project>' >version.proj
+          <Import Project="eng/Version.targets" /></Project>' >version.proj
         git add . && git commit -qm release && release=$(git rev-parse HEAD)
         git commit -qm one --allow-empty && git commit -qm two --allow-empty && cd ..
         """;

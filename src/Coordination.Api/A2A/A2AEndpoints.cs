@@ -126,7 +126,7 @@ internal sealed class A2AEndpoints(
     private async Task<ServedTool> AdmitAsync(HttpContext http, string name)
     {
         var (caller, tool) = (Caller.Of(http), catalog.Get(name));
-        var entry = new AuditEntry(caller.Viewer, "request", $"A2A agent {tool.Name}", null, "done");
+        var entry = new AuditEntry(caller.Viewer, AuditKind.Request, $"A2A agent {tool.Name}", null, "done");
         await runs.RequireAsync(caller, tool.Role, entry, http.RequestAborted);
         return tool;
     }

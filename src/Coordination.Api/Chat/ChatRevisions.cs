@@ -128,8 +128,11 @@ internal sealed partial class ChatRevisions(ToolCatalog catalog, IUnitOfWorkFact
             """
         );
         work.Execute($"UPDATE coordination.conversation_turn SET dropped = TRUE, added = NULL, prior_state = NULL WHERE {areReplaced}");
-        work.Execute(audit.Line(ToolConversations.Entry(conversation.Caller, conversation.Tool, "conversation.revise", first.RunId)));
-        await work.CommitAsync(cancellationToken);
+        await audit.CommitAsync(
+            work,
+            ToolConversations.Entry(conversation.Caller, conversation.Tool, AuditKind.ConversationRevise, first.RunId),
+            cancellationToken
+        );
     }
 
     private static ToolRefusal Kept(string message) => new(RefusalCode.TurnKept, message);

@@ -59,7 +59,6 @@ internal sealed class ToolConversations(
         {
             using var slot = waits.TryTake(caller);
             var runId = await StoreAsync(conversation, id, input, labels, cancellationToken);
-            await audit.WriteAsync(Entry(caller, conversation.Tool, "run.submit", runId), cancellationToken);
             await AwaitAdmissionAsync(runId, slot is null ? TimeSpan.Zero : UsualAdmission, cancellationToken);
             turn =
                 await FindByMessageAsync(conversation, id, cancellationToken)
@@ -124,13 +123,11 @@ internal sealed class ToolConversations(
     }
 
     /// <summary>Deletes the conversation and cancels its open turns. Returns false if it has not started.</summary>
-    public async Task<bool> DeleteAsync(CallerConversation conversation, CancellationToken cancellationToken)
-    {
-        if (!await ClientOf(conversation).DeleteAsync(cancellationToken))
-            return false;
-        await audit.WriteAsync(Entry(conversation.Caller, conversation.Tool, "conversation.delete", null), cancellationToken);
-        return true;
-    }
+    public Task<bool> DeleteAsync(CallerConversation conversation, CancellationToken cancellationToken) =>
+        audit.ChangeThroughAsync(
+            Entry(conversation.Caller, conversation.Tool, AuditKind.ConversationDelete, null),
+            line => ClientOf(conversation).DeleteWithAsync(line, cancellationToken)
+        );
 
     /// <summary>Returns the whole feed, including the questions that the caller may not see.</summary>
     /// <exception cref="FormatException">The cursor is not from a conversation's feed.</exception>
@@ -139,7 +136,7 @@ internal sealed class ToolConversations(
 
     /// <summary>Records that the caller has read inputs and replies.</summary>
     public Task NoteReadAsync(Caller caller, ServedTool tool, CancellationToken cancellationToken) =>
-        audit.WriteAsync(Entry(caller, tool, "payload.read", null), cancellationToken);
+        audit.WriteAsync(Entry(caller, tool, AuditKind.PayloadRead, null), cancellationToken);
 
     private async Task<Guid> StoreAsync(
         CallerConversation conversation,
@@ -173,7 +170,13 @@ internal sealed class ToolConversations(
             ConversationRules.CheckInput(json);
             var hashes = InputIdentity.HashesOf(input, typeof(JsonElement));
             var turn = new NewTurn(conversation.Stored, messageId, json, hashes, SubmitRules.LabelsOf(options) ?? []);
-            return await runs.SubmitTurnAsync(turn, plan, options, cancellationToken);
+            return await runs.SubmitTurnAsync(
+                turn,
+                plan,
+                options,
+                runId => audit.Line(Entry(caller, conversation.Tool, AuditKind.RunSubmit, runId)),
+                cancellationToken
+            );
         }
         catch (AdmissionException refused)
         {

@@ -35,7 +35,7 @@ internal sealed class RunRoutes(ToolCatalog catalog, ToolRuns runs, ToolSchedule
         if (request.Query.TryGetValue("schedule", out var key))
         {
             var entry = tool ?? throw new ToolRefusal(RefusalCode.InvalidRequest, "The parameter schedule needs the parameter agent.");
-            var schedule = await schedules.OpenAsync(caller, entry, key.ToString(), ToolSchedules.Read, http.RequestAborted);
+            var schedule = await schedules.OpenAsync(caller, entry, key.ToString(), AuditKind.ScheduleRead, http.RequestAborted);
             requester = ScheduleRuns.Requester(schedule.Name);
             caller = caller with { ChosenTenant = schedule.Tenant };
         }

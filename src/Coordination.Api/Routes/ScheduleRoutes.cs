@@ -9,7 +9,7 @@ internal sealed class ScheduleRoutes(ToolCatalog catalog, ToolSchedules schedule
 {
     public async Task<IResult> PutAsync(HttpContext http)
     {
-        var schedule = await OpenAsync(http, ScheduleService.Put);
+        var schedule = await OpenAsync(http, AuditKind.SchedulePut);
         var body = await ApiRequests.ScheduleAsync(http.Request);
         var standard = new ScheduleOptions { Cron = body.Cron };
         var options = standard with
@@ -25,13 +25,13 @@ internal sealed class ScheduleRoutes(ToolCatalog catalog, ToolSchedules schedule
 
     public async Task<IResult> GetAsync(HttpContext http)
     {
-        var schedule = await OpenAsync(http, ToolSchedules.Read);
+        var schedule = await OpenAsync(http, AuditKind.ScheduleRead);
         return Results.Json(ApiSchedule.Of(schedule, await schedules.GetAsync(schedule, http.RequestAborted)), ApiJson.Options);
     }
 
     public async Task<IResult> DeleteAsync(HttpContext http)
     {
-        await schedules.DeleteAsync(await OpenAsync(http, ScheduleService.Delete), http.RequestAborted);
+        await schedules.DeleteAsync(await OpenAsync(http, AuditKind.ScheduleDelete), http.RequestAborted);
         return Results.NoContent();
     }
 

@@ -70,7 +70,7 @@ internal sealed partial class ToolRuns
             if (answerTo(question) is not { } answer)
                 continue;
             var target = $"question {question.Asked.QuestionId} of step {question.StepId}, run {question.RunId}";
-            var entry = new AuditEntry(caller.Viewer, OperationKind.RunAnswer, target, question.RunId, "done");
+            var entry = new AuditEntry(caller.Viewer, AuditKind.RunAnswer, target, question.RunId, "done");
             if (!MayAnswer(caller, run, question.Asked.QuestionId, question.Open.Subject))
                 await RequireAsync(caller, MonitorRole.Approver, entry, cancellationToken);
             if (Mismatch(question, answer) is { } mismatch)
@@ -99,8 +99,7 @@ internal sealed partial class ToolRuns
                 if (EntryOf(caller, run)?.Chat is not null)
                     work.Execute(TurnAnswer.Of(question, answer, precedingText).AppendTo(run.Id));
                 runs.Answer(work, question.RunId, run.Tenant, question.StepId, question.Asked.QuestionId, answer, caller.Viewer.Name);
-                work.Execute(audit.Line(entry));
-                await work.CommitAsync(cancellationToken);
+                await audit.CommitAsync(work, entry, cancellationToken);
                 accepted++;
             }
             catch (ArgumentException invalid)
@@ -120,13 +119,7 @@ internal sealed partial class ToolRuns
     public async Task RequireAnswerableAsync(Caller caller, ToolRun run, string questionId, CancellationToken cancellationToken)
     {
         if (!MayAnswer(caller, run, questionId, subject: null) && !DependsOnTool(caller, run, questionId))
-            throw await ForbiddenAsync(
-                caller,
-                run,
-                OperationKind.RunAnswer,
-                $"question {Text.Bounded(questionId, 100)}",
-                cancellationToken
-            );
+            throw await ForbiddenAsync(caller, run, AuditKind.RunAnswer, $"question {Text.Bounded(questionId, 100)}", cancellationToken);
     }
 
     /// <summary>Sends a message to a run whose entry lists the name.</summary>
@@ -139,16 +132,14 @@ internal sealed partial class ToolRuns
         CancellationToken cancellationToken
     )
     {
-        const string Kind = "run.message";
+        const string Kind = AuditKind.RunMessage;
         var (run, what) = (await OwnAsync(caller, id, cancellationToken), $"message {Text.Bounded(name, 64)}");
         if (EntryOf(caller, run) is not { } entry || !(entry.IsOpen || entry.Messages.Contains(name, StringComparer.Ordinal)))
             throw await ForbiddenAsync(caller, run, Kind, what, cancellationToken);
         try
         {
-            var receipt = await runs.SendAsync(run.Id, name, payload, messageId, cancellationToken);
-            if (!receipt.IsRepeat)
-                await audit.WriteAsync(new AuditEntry(caller.Viewer, Kind, $"{what}, run {run.Id}", run.Id, "done"), cancellationToken);
-            return receipt;
+            var line = audit.Line(new AuditEntry(caller.Viewer, Kind, $"{what}, run {run.Id}", run.Id, "done"));
+            return await runs.SendWithAsync(run.Id, name, payload, messageId, line, cancellationToken);
         }
         catch (ArgumentException invalid)
         {

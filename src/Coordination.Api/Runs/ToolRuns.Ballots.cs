@@ -25,7 +25,7 @@ internal sealed partial class ToolRuns
             || EntryOf(caller, run)?.Admits(ballot) is not true
             || !await reads.IsInTreeAsync(asking, run.Id, cancellationToken)
         )
-            throw await ForbiddenAsync(caller, run, OperationKind.BallotAnswer, $"ballot {ballotId}", cancellationToken);
+            throw await ForbiddenAsync(caller, run, AuditKind.BallotAnswer, $"ballot {ballotId}", cancellationToken);
         var answer = new AnswerBallot
         {
             BallotId = ballotId,
@@ -33,7 +33,7 @@ internal sealed partial class ToolRuns
             AnsweredBy = caller.Viewer.Name,
             Note = note,
         };
-        var entry = new AuditEntry(caller.Viewer, OperationKind.BallotAnswer, $"ballot {ballotId}", asking, "done", note);
+        var entry = new AuditEntry(caller.Viewer, AuditKind.BallotAnswer, $"ballot {ballotId}", asking, "done", note);
         try
         {
             if (!await ballots.TryAnswerAsync(answer, ballot.Tenant, ConfirmationTimeout, audit.Line(entry), cancellationToken))

@@ -24,7 +24,7 @@ internal sealed partial class ToolRuns
     /// <summary>Returns the last value that the run has shown under a name that its entry lists; null if it has shown none.</summary>
     public async Task<JsonElement?> ShownAsync(Caller caller, string? id, string name, CancellationToken cancellationToken)
     {
-        const string Kind = "payload.read";
+        const string Kind = AuditKind.PayloadRead;
         var (run, what) = (await OwnAsync(caller, id, cancellationToken), $"state {Text.Bounded(name, 64)}");
         if (EntryOf(caller, run)?.Shows(name) is not true)
             throw await ForbiddenAsync(caller, run, Kind, what, cancellationToken);

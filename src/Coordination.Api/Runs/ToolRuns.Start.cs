@@ -16,7 +16,14 @@ internal sealed partial class ToolRuns
     )
     {
         var started = time.GetTimestamp();
-        var entry = new AuditEntry(caller.Viewer, "run.submit", $"tool {tool.Name}", null, "done", Detail: $"requester {caller.Requester}");
+        var entry = new AuditEntry(
+            caller.Viewer,
+            AuditKind.RunSubmit,
+            $"tool {tool.Name}",
+            null,
+            "done",
+            Detail: $"requester {caller.Requester}"
+        );
         await RequireAsync(caller, tool.Role, entry, cancellationToken);
         if (tool.IsConversation)
             throw new ToolRefusal(RefusalCode.NotFound, "This agent holds conversations. Send it a turn instead of starting a run.");

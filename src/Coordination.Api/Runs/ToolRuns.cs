@@ -74,8 +74,11 @@ internal sealed partial class ToolRuns(
         if (interrupts)
             work.Execute($"UPDATE coordination.conversation_turn SET interrupted = TRUE WHERE run_id = {run.Id} AND ended_at IS NULL");
         runs.Cancel(work, run.Id, run.Tenant, caller.Viewer.Name, interrupts ? ConversationRules.InterruptionNote : null, force: false);
-        work.Execute(audit.Line(new AuditEntry(caller.Viewer, OperationKind.RunCancel, $"run {run.Id}", run.Id, "done")));
-        await work.CommitAsync(cancellationToken);
+        await audit.CommitAsync(
+            work,
+            new AuditEntry(caller.Viewer, AuditKind.RunCancel, $"run {run.Id}", run.Id, "done"),
+            cancellationToken
+        );
     }
 
     /// <summary>Returns a run without its questions and outcome. Another caller's run looks like one that does not exist.</summary>
@@ -128,7 +131,7 @@ internal sealed partial class ToolRuns(
         var outcome = await reads.OutcomeAsync(run.Id, withDetail: caller.Viewer.Roles.Count > 0, cancellationToken) ?? throw Unknown();
         if (outcome.Output is not null)
             await audit.WriteAsync(
-                new AuditEntry(caller.Viewer, "payload.read", $"output of run {run.Id}", run.Id, "done"),
+                new AuditEntry(caller.Viewer, AuditKind.PayloadRead, $"output of run {run.Id}", run.Id, "done"),
                 cancellationToken
             );
         return run with { Outcome = outcome };

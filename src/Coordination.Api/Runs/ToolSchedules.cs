@@ -11,8 +11,6 @@ namespace Coordination.Api;
 /// </summary>
 internal sealed class ToolSchedules(ToolCatalog catalog, ToolRuns runs, ToolRunReads reads, ScheduleStore store, IUnitOfWorkFactory units)
 {
-    public const string Read = "schedule.read";
-
     private readonly ScheduleService service = new(units, store, new AuditTrail(units));
 
     /// <summary>Returns how the requesters of an entry's scheduled runs begin.</summary>

@@ -40,6 +40,23 @@ public sealed class AdmissionClient
     )
     {
         await CallerContext.Leave();
+        await ChangeAsync(work => SetAsync(work, LimitOf(scope, name, runs, usdPerDay), by, cancellationToken), cancellationToken);
+    }
+
+    /// <summary>Removes a limit, which takes a second. Returns false if there was none.</summary>
+    /// <exception cref="ArgumentException">The scope or the name is invalid.</exception>
+    public async Task<bool> RemoveAsync(AdmissionScope scope, string name, CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        return await ChangeAsync(
+            async work => await RemoveAsync(work, IdOf(scope, name), cancellationToken) is not null,
+            cancellationToken
+        );
+    }
+
+    /// <exception cref="ArgumentException">An argument is out of range, or both limits are missing.</exception>
+    internal static AdmissionLimit LimitOf(AdmissionScope scope, string name, int? runs, decimal? usdPerDay)
+    {
         var id = IdOf(scope, name);
         var fault = (runs, usdPerDay) switch
         {
@@ -54,26 +71,38 @@ public sealed class AdmissionClient
             throw new ArgumentException(fault, nameof(runs));
         }
 
-        var usd = usdPerDay is null ? null : BudgetArguments.Amounts(usdPerDay, tokens: null).Usd;
-        await ChangeAsync(
-            $"""
-            INSERT INTO coordination.admission_limit AS l (id, max_runs, max_usd, changed_at, changed_by)
-            VALUES ({id}, {runs}, {usd}, {Sql.Now}, {BudgetArguments.Person(by)})
-            ON CONFLICT (id) DO UPDATE SET max_runs = excluded.max_runs, max_usd = excluded.max_usd,
-              changed_at = excluded.changed_at, changed_by = excluded.changed_by
-            WHERE l.max_runs IS DISTINCT FROM excluded.max_runs OR l.max_usd IS DISTINCT FROM excluded.max_usd
-            """,
-            cancellationToken
-        );
+        return new(id, runs, usdPerDay is null ? null : BudgetArguments.Amounts(usdPerDay, tokens: null).Usd);
     }
 
-    /// <summary>Removes a limit, which takes a second. Returns false if there was none.</summary>
-    /// <exception cref="ArgumentException">The scope or the name is invalid.</exception>
-    public async Task<bool> RemoveAsync(AdmissionScope scope, string name, CancellationToken cancellationToken = default)
-    {
-        await CallerContext.Leave();
-        return await ChangeAsync($"DELETE FROM coordination.admission_limit WHERE id = {IdOf(scope, name)}", cancellationToken);
-    }
+    /// <summary>Stores a limit in a transaction. Returns false if it has these values already.</summary>
+    internal static async Task<bool> SetAsync(IUnitOfWork work, AdmissionLimit limit, string by, CancellationToken cancellationToken) =>
+        await work.QueryAsync(
+            $"""
+            INSERT INTO coordination.admission_limit AS l (id, max_runs, max_usd, changed_at, changed_by)
+            VALUES ({limit.Id}, {limit.MaxRuns}, {limit.MaxMicroUsd}, {Sql.Now}, {BudgetArguments.Person(by)})
+            ON CONFLICT (id) DO UPDATE SET max_runs = excluded.max_runs, max_usd = excluded.max_usd,
+              changed_at = excluded.changed_at, changed_by = excluded.changed_by
+            WHERE l.max_runs IS DISTINCT FROM excluded.max_runs OR l.max_usd IS DISTINCT FROM excluded.max_usd RETURNING 1
+            """,
+            _ => 1,
+            cancellationToken
+        )
+            is [_];
+
+    /// <summary>Removes a limit in a transaction, and returns it; null if there is none.</summary>
+    internal static async Task<AdmissionLimit?> RemoveAsync(IUnitOfWork work, string id, CancellationToken cancellationToken) =>
+        await work.QueryAsync(
+            $"DELETE FROM coordination.admission_limit WHERE id = {id} RETURNING id, max_runs, max_usd",
+            AdmissionStore.ReadLimit,
+            cancellationToken
+        )
+            is [var removed]
+            ? removed
+            : null;
+
+    /// <summary>Waits until every process applies a committed change.</summary>
+    internal static Task WaitUntilAppliedAsync(CancellationToken cancellationToken) =>
+        Task.Delay(AdmissionGate.Fresh, TimeProvider.System, cancellationToken);
 
     internal Task<IReadOnlyList<AdmissionLimit>> ListAsync(CancellationToken cancellationToken) =>
         units.QueryAsync(
@@ -82,18 +111,23 @@ public sealed class AdmissionClient
             cancellationToken
         );
 
-    private async Task<bool> ChangeAsync(Sql change, CancellationToken cancellationToken)
+    private async Task<bool> ChangeAsync(Func<IUnitOfWork, Task<bool>> change, CancellationToken cancellationToken)
     {
-        if (await units.ExecuteAsync(change, cancellationToken) == 0)
+        await using (var work = units.Create(alone: true))
         {
-            return false;
+            if (!await change(work))
+            {
+                return false;
+            }
+
+            await work.CommitAsync(cancellationToken);
         }
 
-        await Task.Delay(AdmissionGate.Fresh, TimeProvider.System, cancellationToken);
+        await WaitUntilAppliedAsync(cancellationToken);
         return true;
     }
 
-    private static string IdOf(AdmissionScope scope, string name) =>
+    internal static string IdOf(AdmissionScope scope, string name) =>
         !Enum.IsDefined(scope) ? throw new ArgumentException("The scope must be Agent, Caller or Team.", nameof(scope))
         : string.IsNullOrWhiteSpace(name) || name.Length > 200 || name.Any(char.IsControl) || name.AsSpan(..^1).Contains('*')
             ? throw new ArgumentException("The name must be 1 to 200 printable characters, and only the last may be *.", nameof(name))

@@ -37,6 +37,25 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
     )
     {
         await CallerContext.Leave();
+        await using var work = units.Create(alone: true);
+        var (_, budget) = await SetAsync(work, scope, period, by, usd, tokens, mode, strict, cancellationToken);
+        await work.CommitAsync(cancellationToken);
+        return (await FindAsync(budget.Id, cancellationToken))!;
+    }
+
+    /// <summary>Sets a budget in the caller's transaction. Returns the replaced budget, if there was one, and the new one.</summary>
+    internal async Task<(BudgetRow? Before, BudgetRow After)> SetAsync(
+        IUnitOfWork work,
+        BudgetScope scope,
+        BudgetPeriod period,
+        string by,
+        decimal? usd,
+        long? tokens,
+        BudgetMode mode,
+        bool strict,
+        CancellationToken cancellationToken
+    )
+    {
         ArgumentNullException.ThrowIfNull(scope);
         var limit = BudgetArguments.Amounts(usd, tokens);
         if (!Enum.IsDefined(period) || !Enum.IsDefined(mode))
@@ -46,34 +65,29 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
 
         var fresh = new BudgetRow
         {
-            Id = $"{scope.Kind}:{scope.Name}/{EnumNames.Of(period)}",
+            Id = scope.IdFor(period),
             Mode = mode,
             Period = period,
             ChangedBy = BudgetArguments.Person(by),
         };
         var types = await AgentTypesAsync(scope, cancellationToken);
-        await using var work = units.Create(alone: true);
         await table.LockLedgerAsync(work, cancellationToken);
         var (now, found) = await BudgetTable.LockAsync(work, [fresh.Id], cancellationToken);
         // A budget that was removed and is set again must not repeat a revision, to which an alert or a held step may still refer.
         var budget = found is [var known]
             ? known
             : await WithUseAsync(work, fresh.At(now) with { Revision = now.ToUnixTimeMilliseconds() }, types, cancellationToken);
-        work.Execute(
-            table.Write(
-                budget with
-                {
-                    Mode = mode,
-                    IsStrict = strict,
-                    LimitUsd = limit.Usd,
-                    LimitTokens = limit.Tokens,
-                    ChangedBy = by,
-                    Revision = budget.Revision + 1,
-                }
-            )
-        );
-        await work.CommitAsync(cancellationToken);
-        return (await FindAsync(fresh.Id, cancellationToken))!;
+        var changed = budget with
+        {
+            Mode = mode,
+            IsStrict = strict,
+            LimitUsd = limit.Usd,
+            LimitTokens = limit.Tokens,
+            ChangedBy = by,
+            Revision = budget.Revision + 1,
+        };
+        work.Execute(table.Write(changed));
+        return (found is [_] ? budget : null, changed);
     }
 
     /// <summary>Adds to a budget's limit, or to what it has spent if that is more. Its held steps resume. A periodic budget keeps the new limit.</summary>
@@ -99,7 +113,14 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
     }
 
     /// <summary>Adds the raise to the caller's transaction.</summary>
-    internal async Task RaiseAsync(IUnitOfWork work, string id, string by, decimal? usd, long? tokens, CancellationToken cancellationToken)
+    internal async Task<(BudgetRow Before, BudgetRow After)> RaiseAsync(
+        IUnitOfWork work,
+        string id,
+        string by,
+        decimal? usd,
+        long? tokens,
+        CancellationToken cancellationToken
+    )
     {
         var more = BudgetArguments.Amounts(usd, tokens);
         var budget = (await BudgetTable.LockAsync(work, [id], cancellationToken)).Budgets is [var found]
@@ -113,14 +134,29 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
             : budget.Raised(more.Usd, more.Tokens);
         BudgetArguments.Amounts(Money.Usd(raised.LimitUsd), raised.LimitTokens);
         work.Execute(table.Write(raised with { ChangedBy = BudgetArguments.Person(by) }));
+        return (budget, raised);
     }
 
     /// <summary>Removes a budget, so that its held steps resume without it. Returns false if there is none.</summary>
     public async Task<bool> RemoveAsync(string id, CancellationToken cancellationToken = default)
     {
         await CallerContext.Leave();
-        return await units.ExecuteAsync($"DELETE FROM coordination.budget WHERE id = {id}", cancellationToken) > 0;
+        await using var work = units.Create(alone: true);
+        var removed = await RemoveAsync(work, id, cancellationToken);
+        await work.CommitAsync(cancellationToken);
+        return removed is not null;
     }
+
+    /// <summary>Removes a budget in the caller's transaction, and returns it; null if there is none.</summary>
+    internal static async Task<BudgetRow?> RemoveAsync(IUnitOfWork work, string id, CancellationToken cancellationToken) =>
+        await work.QueryAsync(
+            $"DELETE FROM coordination.budget WHERE id = {id} RETURNING {Sql.Raw(BudgetTable.Columns)}",
+            BudgetTable.Read,
+            cancellationToken
+        )
+            is [var removed]
+            ? removed
+            : null;
 
     /// <summary>Returns a budget, or null if there is none.</summary>
     public async Task<BudgetInfo?> FindAsync(string id, CancellationToken cancellationToken = default)

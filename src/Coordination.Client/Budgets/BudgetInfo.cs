@@ -34,6 +34,8 @@ public sealed record BudgetScope
 
     /// <summary>All calls of a team's agent types.</summary>
     public static BudgetScope Team(string team) => new("team", team);
+
+    internal string IdFor(BudgetPeriod period) => $"{Kind}:{Name}/{EnumNames.Of(period)}";
 }
 
 /// <summary>A budget, with its use in the current period.</summary>

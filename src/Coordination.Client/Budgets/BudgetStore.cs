@@ -30,9 +30,8 @@ internal abstract class BudgetStore(IUnitOfWorkFactory units)
     protected abstract Sql Coverage { get; }
 
     /// <summary>Adds or replaces prices, which are JSON, in one transaction.</summary>
-    public async Task SetPricesAsync(IEnumerable<(string Model, string Price)> prices, string by, CancellationToken cancellationToken)
+    public static void SetPrices(IUnitOfWork work, IEnumerable<(string Model, string Price)> prices, string by)
     {
-        await using var work = units.Create(alone: true);
         foreach (var (model, price) in prices)
         {
             work.Execute(
@@ -42,8 +41,6 @@ internal abstract class BudgetStore(IUnitOfWorkFactory units)
                 """
             );
         }
-
-        await work.CommitAsync(cancellationToken);
     }
 
     public Task<IReadOnlyList<(string Model, string Price)>> PricesAsync(CancellationToken cancellationToken) =>

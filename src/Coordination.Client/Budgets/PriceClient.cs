@@ -16,12 +16,20 @@ public sealed class PriceClient(IUnitOfWorkFactory units)
     public async Task SetAsync(IReadOnlyDictionary<string, ModelPrice> prices, string by, CancellationToken cancellationToken = default)
     {
         await CallerContext.Leave();
+        await using var work = units.Create(alone: true);
+        Set(work, prices, by);
+        await work.CommitAsync(cancellationToken);
+    }
+
+    /// <summary>Adds the prices to the caller's transaction.</summary>
+    internal static void Set(IUnitOfWork work, IReadOnlyDictionary<string, ModelPrice> prices, string by)
+    {
         ArgumentNullException.ThrowIfNull(prices);
         BudgetArguments.Person(by);
         var rows = prices
             .OrderBy(one => one.Key, StringComparer.OrdinalIgnoreCase)
             .Select(one => (BudgetArguments.PricedModel(one.Key, one.Value), JsonSerializer.Serialize(one.Value, StoredCommand.Json)));
-        await store.SetPricesAsync([.. rows], by, cancellationToken);
+        BudgetStore.SetPrices(work, rows, by);
     }
 
     /// <summary>Returns all prices by model name, in lower case.</summary>

@@ -46,7 +46,7 @@ public sealed partial class AgentConversation<TInput, TOutput>
         await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(connection);
         var (turn, plan) = PrepareTurn(input, messageId, options);
-        return new(await ExplainedAsync(submissions.SubmitTurnAsync(turn, plan, options ?? new(), cancellationToken, connection)));
+        return new(await ExplainedAsync(submissions.SubmitAsync(turn, plan, options ?? new(), cancellationToken, connection)));
     }
 
     /// <summary>Stores a message in the current transaction of an EF Core context, or in the <c>TransactionScope</c> around it. It does not save the context's changes.</summary>

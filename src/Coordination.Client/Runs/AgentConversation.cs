@@ -14,7 +14,7 @@ public sealed partial class AgentConversation<TInput, TOutput>
 {
     private readonly RunClient runs;
     private readonly IUnitOfWorkFactory units;
-    private readonly RunSubmissions submissions;
+    private readonly TurnSubmissions submissions;
     private readonly AgentContract<TInput, TOutput> contract;
     private readonly ConversationKey identity;
     private readonly Action<PlanBuilder>? configure;
@@ -22,7 +22,7 @@ public sealed partial class AgentConversation<TInput, TOutput>
     internal AgentConversation(
         RunClient runs,
         IUnitOfWorkFactory units,
-        RunSubmissions submissions,
+        TurnSubmissions submissions,
         AgentContract<TInput, TOutput> contract,
         ConversationKey identity,
         Action<PlanBuilder>? configure
@@ -78,7 +78,7 @@ public sealed partial class AgentConversation<TInput, TOutput>
                 : await CurrentStep.OnceAsync(name, arguments, _ => SubmitAsync(), cancellationToken)
         );
 
-        Task<Guid> SubmitAsync() => ExplainedAsync(submissions.SubmitTurnAsync(turn, plan, options ?? new(), cancellationToken));
+        Task<Guid> SubmitAsync() => ExplainedAsync(submissions.SubmitAsync(turn, plan, options ?? new(), cancellationToken));
     }
 
     /// <summary>Returns the latest turns, the oldest of them first. A conversation that has not started has none.</summary>
@@ -111,10 +111,14 @@ public sealed partial class AgentConversation<TInput, TOutput>
         return await CurrentStep.OnceAsync(
             $"deletion of a conversation with '{identity.AgentType}'",
             new { identity.Tenant, Key },
-            _ => ExplainedAsync(DeleteNowAsync(cancellationToken)),
+            _ => ExplainedAsync(DeleteNowAsync(audit: null, cancellationToken)),
             cancellationToken
         );
     }
+
+    /// <summary>Deletes the conversation together with an audit entry.</summary>
+    internal Task<bool> DeleteWithAsync(Statement audit, CancellationToken cancellationToken) =>
+        ExplainedAsync(DeleteNowAsync(audit, cancellationToken));
 
     /// <summary>Returns the turns after a number, in their order.</summary>
     internal Task<IReadOnlyList<StoredTurn>> ReadAfterAsync(int after, int limit, CancellationToken cancellationToken) =>
@@ -143,13 +147,18 @@ public sealed partial class AgentConversation<TInput, TOutput>
         return (turn, plan);
     }
 
-    private async Task<bool> DeleteNowAsync(CancellationToken cancellationToken)
+    private async Task<bool> DeleteNowAsync(Statement? audit, CancellationToken cancellationToken)
     {
         await using var work = units.Create();
         var open = await Store.DeleteAsync(work, identity, cancellationToken);
         foreach (var runId in open ?? [])
         {
-            runs.Cancel(work, runId, identity.Tenant, RunSubmissions.ThisProgram, "The conversation was deleted.", force: false);
+            runs.Cancel(work, runId, identity.Tenant, SubmissionBuilder.ThisProgram, "The conversation was deleted.", force: false);
+        }
+
+        if (open is not null && audit is not null)
+        {
+            work.Execute(audit);
         }
 
         await work.CommitAsync(cancellationToken);

@@ -20,15 +20,15 @@ internal sealed class MessageSender(
     private static readonly TimeSpan ForAdmission = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
-    public async Task<MessageReceipt> SendAsync(NewMessage message, CancellationToken cancellationToken)
+    public async Task<MessageReceipt> SendAsync(NewMessage message, Statement? audit, CancellationToken cancellationToken)
     {
         SendResult result;
         try
         {
-            result = await StoreAsync(message, early: false, cancellationToken);
+            result = await StoreAsync(message, early: false, audit, cancellationToken);
             if (result.Outcome == SendOutcome.UnknownRun)
             {
-                result = await BeforeAdmissionAsync(message, cancellationToken);
+                result = await BeforeAdmissionAsync(message, audit, cancellationToken);
             }
         }
         catch (Exception error) when (DatabaseSetup.FaultOf(error) is { } fault)
@@ -47,7 +47,7 @@ internal sealed class MessageSender(
             };
     }
 
-    private async Task<SendResult> BeforeAdmissionAsync(NewMessage message, CancellationToken cancellationToken)
+    private async Task<SendResult> BeforeAdmissionAsync(NewMessage message, Statement? audit, CancellationToken cancellationToken)
     {
         if (await ErasureTime.FindAsync(units, message.RunId, cancellationToken) is not null)
         {
@@ -63,7 +63,7 @@ internal sealed class MessageSender(
                 return new SendResult(SendOutcome.RunEnded) { Status = rejected.Status };
             }
 
-            var result = await StoreAsync(message, early: isComing, cancellationToken);
+            var result = await StoreAsync(message, early: isComing, audit, cancellationToken);
             if (result.Outcome != SendOutcome.UnknownRun || time.GetElapsedTime(started) >= ForAdmission)
             {
                 return result;
@@ -87,7 +87,7 @@ internal sealed class MessageSender(
         return submissions is [{ } submission] && submission.At("businessScope").AsString() is null;
     }
 
-    private async Task<SendResult> StoreAsync(NewMessage message, bool early, CancellationToken cancellationToken)
+    private async Task<SendResult> StoreAsync(NewMessage message, bool early, Statement? audit, CancellationToken cancellationToken)
     {
         for (var tries = 1; ; tries++)
         {
@@ -95,8 +95,14 @@ internal sealed class MessageSender(
             {
                 await using var work = units.Create();
                 var result = await MessageStore.Of(work.Dialect).SendAsync(work, message, early, cancellationToken);
+                var isNew = result is { Outcome: SendOutcome.Stored, IsRepeat: false };
+                if (isNew && audit is not null)
+                {
+                    work.Execute(audit);
+                }
+
                 await work.CommitAsync(cancellationToken);
-                if (result is { Outcome: SendOutcome.Stored, IsRepeat: false })
+                if (isNew)
                 {
                     here.Wake();
                 }

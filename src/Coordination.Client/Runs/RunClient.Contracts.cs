@@ -56,6 +56,6 @@ public sealed partial class RunClient
         var built = PlanBuilder.OneStep(agent, input, plan);
         // A replay gets the run of its step's history, whose plan may lack optional members of this one.
         var isNamed = CurrentStep.Value is null && options is { RunId: not null } or { IdempotencyKey: not null };
-        return new(await submit(built).ConfigureAwait(false)) { PlanHash = isNamed ? RunSubmissions.HashOf(built) : null };
+        return new(await submit(built).ConfigureAwait(false)) { PlanHash = isNamed ? SubmissionBuilder.HashOf(built) : null };
     }
 }

@@ -24,7 +24,7 @@ public sealed partial class RunClient
     {
         ArgumentNullException.ThrowIfNull(agent);
         ConversationRules.CheckName(key, nameof(key));
-        return new(this, units, submissions, agent, new ConversationKey(CurrentStep.TenantOf(tenant), agent.AgentType, key), plan);
+        return new(this, units, turns, agent, new ConversationKey(CurrentStep.TenantOf(tenant), agent.AgentType, key), plan);
     }
 
     /// <summary>Stores a turn whose plan the caller has built, and returns its run.</summary>
@@ -32,6 +32,7 @@ public sealed partial class RunClient
         NewTurn turn,
         Contracts.V1.RunPlan plan,
         SubmitOptions options,
+        Func<Guid, Persistence.Statement> audit,
         CancellationToken cancellationToken
-    ) => submissions.SubmitTurnAsync(turn, plan, options, cancellationToken);
+    ) => turns.SubmitAsync(turn, plan, options, cancellationToken, audit: audit);
 }

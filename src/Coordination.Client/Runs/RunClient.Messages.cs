@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
@@ -30,8 +31,7 @@ public sealed partial class RunClient
     )
     {
         await CallerContext.Leave();
-        MessageRules.CheckName(name);
-        var json = MessageRules.JsonOf(StoredValue.Write(payload, $"The payload of the message '{name}'", Checks.WarnOrRefuse));
+        var json = MessageJson(name, payload);
         return await CurrentStep.OnceAsync(
             $"sending of the message '{name}'",
             new
@@ -40,9 +40,25 @@ public sealed partial class RunClient
                 payload,
                 id,
             },
-            recorded => SendJsonAsync(runId, name, json, payload?.GetType(), id ?? recorded?.ToString(), cancellationToken),
+            recorded => SendJsonAsync(runId, name, json, payload?.GetType(), id ?? recorded?.ToString(), audit: null, cancellationToken),
             cancellationToken
         );
+    }
+
+    /// <summary>Sends a message. Unless it is a repeat, the audit entry commits with it.</summary>
+    internal Task<MessageReceipt> SendWithAsync(
+        Guid runId,
+        string name,
+        JsonElement? payload,
+        string? id,
+        Statement? audit,
+        CancellationToken cancellationToken
+    ) => SendJsonAsync(runId, name, MessageJson(name, payload), payload?.GetType(), id, audit, cancellationToken);
+
+    private string MessageJson(string name, object? payload)
+    {
+        MessageRules.CheckName(name);
+        return MessageRules.JsonOf(StoredValue.Write(payload, $"The payload of the message '{name}'", Checks.WarnOrRefuse));
     }
 
     private async Task<MessageReceipt> SendJsonAsync(
@@ -51,6 +67,7 @@ public sealed partial class RunClient
         string json,
         Type? type,
         string? id,
+        Statement? audit,
         CancellationToken cancellationToken
     )
     {
@@ -67,7 +84,7 @@ public sealed partial class RunClient
         {
             try
             {
-                return await messages.SendAsync(new NewMessage(runId, id, name, json), cancellationToken);
+                return await messages.SendAsync(new NewMessage(runId, id, name, json), audit, cancellationToken);
             }
             catch (RunMessageException refused) when (refused.Cause == MessageRefusal.IdConflict && earlier.MoveNext())
             {

@@ -12,7 +12,11 @@ public sealed partial class RunClient
     private readonly IUnitOfWorkFactory units;
     private readonly RunQueries queries;
     private readonly RunResults results;
+    private readonly SubmissionBuilder builder;
     private readonly RunSubmissions submissions;
+    private readonly TransactionSubmissions inTransactions;
+    private readonly ChildSubmissions children;
+    private readonly TurnSubmissions turns;
     private readonly RunCommands commands;
     private readonly RunsAgain again;
 
@@ -28,7 +32,12 @@ public sealed partial class RunClient
         results = new RunResults(queries, new TreeWaits(units), bodies, time, here);
         QuestionWaits = new QuestionWaits(queries, results, time);
         feeds = new RunFeeds(units, queries, results, time);
-        submissions = new RunSubmissions(units, envelopes, queries, results, bodies, new AdmissionGate(units, time));
+        var (repeats, admission) = (new RepeatedSubmissions(units, queries, results), new AdmissionGate(units, time));
+        builder = new SubmissionBuilder(units.Dialect, envelopes);
+        submissions = new RunSubmissions(units, builder, repeats, bodies, admission);
+        inTransactions = new TransactionSubmissions(units, builder, repeats, admission);
+        children = new ChildSubmissions(submissions, envelopes, queries, results);
+        turns = new TurnSubmissions(units, envelopes, builder, admission, submissions.Recent);
         commands = new RunCommands(units, envelopes);
         again = new RunsAgain(units, envelopes, bodies);
         messages = new MessageSender(units, results, submissions.Recent, here, time);
@@ -36,8 +45,8 @@ public sealed partial class RunClient
 
     internal bool ReusesRejectedIds
     {
-        get => submissions.ReusesRejectedIds;
-        init => submissions.ReusesRejectedIds = value;
+        get => turns.ReusesRejectedIds;
+        init => turns.ReusesRejectedIds = value;
     }
 
     /// <summary>
@@ -119,7 +128,7 @@ public sealed partial class RunClient
         ArgumentNullException.ThrowIfNull(connection);
         ArgumentNullException.ThrowIfNull(plan);
         PlanBuilder.ReportLosses(plan, Checks.WarnOrRefuse);
-        return await submissions.SubmitInAsync(connection, plan, options, cancellationToken);
+        return await inTransactions.SubmitAsync(connection, plan, options, cancellationToken);
     }
 
     /// <summary>Stores the submission in the current transaction of an EF Core context, or in the <c>TransactionScope</c> around it. It does not save the context's changes.</summary>
@@ -161,7 +170,7 @@ public sealed partial class RunClient
         commands.Cancel(
             work,
             runId,
-            tenant ?? submissions.Tenants.Of(runId) ?? Envelope.DefaultTenant,
+            tenant ?? builder.Tenants.Of(runId) ?? Envelope.DefaultTenant,
             requestedBy,
             note,
             force,
@@ -261,7 +270,7 @@ public sealed partial class RunClient
                 StringComparer.Ordinal
             ),
             options?.AllowRepeatedEffects is true,
-            options?.RequestedBy ?? RunSubmissions.ThisProgram
+            options?.RequestedBy ?? SubmissionBuilder.ThisProgram
         );
         await CurrentStep.FlushAsync();
         if (await queries.EarlierAsync(rerun.Message.RunId, cancellationToken) is { RefusedAt: { } refusedAt })
@@ -359,7 +368,7 @@ public sealed partial class RunClient
         CallerContext.Leave(async () => (await results.WaitAsync(runId, timeout, cancellationToken)).ReadBy(Checks));
 
     /// <summary>Submits a run, and executes a statement in the same commit.</summary>
-    internal Task<Guid> SubmitWithAsync(RunPlan plan, SubmitOptions options, Statement alongside, CancellationToken cancellationToken) =>
+    internal Task<Guid> SubmitWithAsync(RunPlan plan, SubmitOptions options, Statement? alongside, CancellationToken cancellationToken) =>
         submissions.SubmitAsync(plan, options, cancellationToken, alongside);
 
     /// <summary>Returns the run's submission if it is a dead letter, otherwise null.</summary>
@@ -379,7 +388,7 @@ public sealed partial class RunClient
         bool mayBeThere,
         bool keepsStoredPlan,
         CancellationToken cancellationToken
-    ) => submissions.CallAsync(runId, plan, step, call, known, mayBeThere, keepsStoredPlan, cancellationToken);
+    ) => children.CallAsync(runId, plan, step, call, known, mayBeThere, keepsStoredPlan, cancellationToken);
 
     /// <inheritdoc cref="RunQueries.SubmittedAsync"/>
     internal Task<IReadOnlyList<RunInfo>> SubmittedAsync(Guid[] runIds, CancellationToken cancellationToken) =>

@@ -36,7 +36,7 @@ internal sealed record Schedule(Guid Id, string Name, ScheduleOptions Options, s
             throw new ArgumentException(fault, nameof(options));
         }
 
-        RunSubmissions.Check(plan);
+        SubmissionBuilder.Check(plan);
         var schedule = new Schedule(
             Guid.NewGuid(),
             CheckName(name),

@@ -9,6 +9,7 @@ public sealed class StopClient
 
     /// <summary>The time within which a blocked transaction acquires a lock that was released.</summary>
     private static readonly TimeSpan Woken = TimeSpan.FromMilliseconds(100);
+    private readonly IUnitOfWorkFactory units;
     private readonly StopStore store;
     private readonly AdmittedCalls admitted;
     private readonly KnownNames names;
@@ -17,6 +18,7 @@ public sealed class StopClient
     /// <summary>Creates the client. Normally it is resolved from the container.</summary>
     public StopClient(IUnitOfWorkFactory units, TimeProvider time)
     {
+        this.units = units;
         store = new StopStore(units);
         admitted = new AdmittedCalls(units, store);
         names = new KnownNames(units);
@@ -42,12 +44,21 @@ public sealed class StopClient
     )
     {
         await CallerContext.Leave();
-        return (await StopAsync(Guid.CreateVersion7(), target, by, note, length, cancellationToken)).Stopped;
+        var id = Guid.CreateVersion7();
+        string scope;
+        await using (var work = units.Create(alone: true))
+        {
+            (scope, _) = await AddAsync(work, id, target, by, note, length, cancellationToken);
+            await work.CommitAsync(cancellationToken);
+        }
+
+        return await WaitUntilInForceAsync(id, scope, cancellationToken);
     }
 
-    /// <summary>Sets a stop under the caller's id. Repeating the request returns the first stop and reports that it is not new.</summary>
+    /// <summary>Adds a stop under the caller's id to a transaction. Repeating the request adds nothing.</summary>
     /// <exception cref="StopIdTakenException">Another stop has the id.</exception>
-    internal async Task<(StopInForce Stopped, bool IsNew)> StopAsync(
+    internal async Task<(string Scope, bool IsNew)> AddAsync(
+        IUnitOfWork work,
         Guid id,
         StopTarget target,
         string by,
@@ -73,12 +84,22 @@ public sealed class StopClient
         }
 
         var (scope, run) = target.Scope is { } named ? (named, (Guid?)null) : await ScopeAsync(id, target, cancellationToken);
-        var isNew = await store.AddAsync(id, scope, run, by, note, length, cancellationToken);
+        var isNew = await StopStore.AddAsync(work, id, scope, run, by, note, length, cancellationToken);
         if (!isNew && !(await FindAsync(id, cancellationToken) is { } known && IsSame(known)))
         {
             throw new StopIdTakenException(id);
         }
 
+        return (scope, isNew);
+
+        bool IsSame(FleetStop known) =>
+            (known.Covers, known.SetBy, known.Note) == (scope, by, note)
+            && ((known.EndsAt - known.SetAt ?? Longest * 2) - (length ?? Longest * 2)).Duration() < TimeSpan.FromSeconds(1);
+    }
+
+    /// <summary>Waits until a committed stop holds back every call that it covers.</summary>
+    internal async Task<StopInForce> WaitUntilInForceAsync(Guid id, string scope, CancellationToken cancellationToken)
+    {
         // After this pause the run service knows the stop, so no deadline expires, and any earlier statement holds the lock that is checked next.
         var (pause, doubt) = (Task.Delay(KnownStops.Fresh * 1.5, time, cancellationToken), names.DoubtAsync(scope, cancellationToken));
         await pause;
@@ -90,11 +111,7 @@ public sealed class StopClient
         }
 
         var calls = await admitted.CallsAsync(scope, cancellationToken);
-        return (new StopInForce((await FindAsync(id, cancellationToken))!, calls) { Warning = await doubt }, isNew);
-
-        bool IsSame(FleetStop known) =>
-            (known.Covers, known.SetBy, known.Note) == (scope, by, note)
-            && ((known.EndsAt - known.SetAt ?? Longest * 2) - (length ?? Longest * 2)).Duration() < TimeSpan.FromSeconds(1);
+        return new StopInForce((await FindAsync(id, cancellationToken))!, calls) { Warning = await doubt };
     }
 
     private async Task<FleetStop?> FindAsync(Guid id, CancellationToken cancellationToken) =>
@@ -120,7 +137,13 @@ public sealed class StopClient
             throw new ArgumentException("The name of the person who ends the stop must be 1 to 200 characters.", nameof(by));
         }
 
-        return CallerContext.Leave(() => store.EndAsync(stopId, by, cancellationToken));
+        return CallerContext.Leave(async () =>
+        {
+            await using var work = units.Create(alone: true);
+            var hasEnded = await StopStore.EndAsync(work, stopId, by, cancellationToken);
+            await work.CommitAsync(cancellationToken);
+            return hasEnded;
+        });
     }
 
     /// <summary>Lists the stops in force, the newest first. With <paramref name="ended"/>, lists the last 1,000 stops, including ended ones.</summary>

@@ -55,7 +55,8 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
         };
 
     /// <summary>Inserts a stop. Returns false if the id already exists.</summary>
-    public async Task<bool> AddAsync(
+    public static async Task<bool> AddAsync(
+        IUnitOfWork work,
         Guid id,
         string scope,
         Guid? runId,
@@ -68,20 +69,22 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
         var endsAt = length is { } time ? (Sql)$"{time:fromNow}" : (Sql)$"NULL";
         Sql insert = $"""
             INSERT INTO coordination.fleet_stop (id, covers, run_id, set_by, note, set_at, ends_at)
-            VALUES ({id}, {StopScopes.Line(scope)}, {runId}, {by}, {note}, {Sql.Now}, {endsAt}) ON CONFLICT (id) DO NOTHING
+            VALUES ({id}, {StopScopes.Line(scope)}, {runId}, {by}, {note}, {Sql.Now}, {endsAt}) ON CONFLICT (id) DO NOTHING RETURNING 1
             """;
-        return await units.ExecuteAsync(insert, cancellationToken) > 0;
+        return await work.QueryAsync(insert, _ => 1, cancellationToken) is [_];
     }
 
     /// <summary>Ends a stop. Returns false if it has already ended or does not exist.</summary>
-    public async Task<bool> EndAsync(Guid id, string by, CancellationToken cancellationToken) =>
-        await units.ExecuteAsync(
+    public static async Task<bool> EndAsync(IUnitOfWork work, Guid id, string by, CancellationToken cancellationToken) =>
+        await work.QueryAsync(
             $"""
             UPDATE coordination.fleet_stop SET ended_at = {Sql.Now}, ended_by = {by}
-            WHERE id = {id} AND ended_at IS NULL AND (ends_at IS NULL OR ends_at > {Sql.Now})
+            WHERE id = {id} AND ended_at IS NULL AND (ends_at IS NULL OR ends_at > {Sql.Now}) RETURNING 1
             """,
+            _ => 1,
             cancellationToken
-        ) > 0;
+        )
+            is [_];
 
     /// <summary>Returns the registered owner of each agent type.</summary>
     public async Task<IReadOnlyDictionary<string, string>> OwnersAsync(CancellationToken cancellationToken)

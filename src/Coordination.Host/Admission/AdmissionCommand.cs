@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
-using Coordination.Workers;
 
 namespace Coordination.Host.Admission;
 
@@ -13,34 +12,45 @@ internal static class AdmissionCommand
 
     private static Command Set(Terminal terminal)
     {
-        var (scope, name) = (Scope(), Name());
+        var (scope, name, note) = (Scope(), Name(), Note());
         var runs = new Option<int?>("--runs") { Description = "The most unfinished runs, 0 to 100000.", HelpName = "N" };
         var usd = new Option<string?>("--usd-per-day") { Description = "For a caller: the US dollars for one UTC day.", HelpName = "N" };
-        var command = new Command("set", "Create or replace the limit of an agent type, a caller or a team.") { scope, name, runs, usd }
+        var command = new Command("set", "Create or replace the limit of an agent type, a caller or a team.")
+        {
+            scope,
+            name,
+            runs,
+            usd,
+            note,
+        }
             .WithNotes("A limit that you omit is removed. Runs from before a new limit do not count.")
             .WithExamples(
                 "coordination admission set agent triage --runs 1000",
                 "coordination admission set caller \"*\" --runs 20 --usd-per-day 5"
             );
-        Invocation.Attach(
+        return Invocation.Attach(
             command,
             terminal,
             async (invocation, cancellationToken) =>
             {
                 var (arguments, output) = (invocation.Arguments, invocation.Output);
-                var (covered, named) = (ScopeOf(arguments.GetValue(scope)!), arguments.GetValue(name)!);
-                var (most, perDay) = (arguments.GetValue(runs), Amounts.Usd(usd.Name, arguments.GetValue(usd)));
+                var (covered, named) = (AdmissionService.ScopeOf(arguments.GetValue(scope)!), arguments.GetValue(name)!);
+                var (maxRuns, perDay) = (arguments.GetValue(runs), Amounts.Usd(usd.Name, arguments.GetValue(usd)));
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
-                await CheckedAsync(admin.Admission.SetAsync(covered, named, LocalUser.Name, most, perDay, cancellationToken));
-                var limit = new Limit(AdmissionRules.IdOf(covered, named), most, perDay);
-                await admin.TellAsync("admission.set", limit.Id, reason: null, limit.Describe(), cancellationToken);
+                var limit = await admin.Admission.SetAsync(
+                    AdminClient.User,
+                    covered,
+                    named,
+                    maxRuns,
+                    perDay,
+                    arguments.GetValue(note),
+                    cancellationToken
+                );
                 output.Show(limit, _ => output.Line($"The limit {limit.Id} is {limit.Describe()}."));
-                if (await KnownAsync(admin, covered, cancellationToken) is { } known && !named.EndsWith('*') && !known.Contains(named))
-                    output.Note($"No {EnumNames.Of(covered)} '{named}' is known yet{Nearest.Hint(named, known)}.");
-                return ExitCode.Ok;
+                if (await admin.Admission.UnknownNameAsync(covered, named, cancellationToken) is { } warning)
+                    output.Note(warning);
             }
         );
-        return command;
     }
 
     private static Command List(Terminal terminal)
@@ -49,55 +59,45 @@ internal static class AdmissionCommand
             "list",
             "List the limits and the HTTP API's defaults, with their refusals of the last ten minutes."
         ).WithExamples("coordination admission list");
-        Invocation.Attach(
+        return Invocation.Attach(
             command,
             terminal,
             async (invocation, cancellationToken) =>
             {
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
-                var refused = await admin.Views.QueryAsync(RefusalAttention.Query, RefusalAttention.Read, cancellationToken);
-                var limits = (await admin.Admission.ListAsync(cancellationToken))
-                    .Concat([AdmissionRules.AgentDefault, AdmissionRules.CallerDefault])
-                    .Select(limit => new
-                    {
-                        limit.Id,
-                        Runs = limit.MaxRuns,
-                        UsdPerDay = Money.Usd(limit.MaxMicroUsd),
-                        Refusals = refused.FirstOrDefault(one => one.LimitId == limit.Id)?.Refusals ?? 0,
-                    })
-                    .ToList();
+                var list = await admin.Admission.ListAsync(cancellationToken);
                 var table = Output.Table("limit", "unfinished runs", "per day", "refusals");
-                foreach (var limit in limits)
+                foreach (var limit in list.Limits)
                     table.AddTextRow(limit.Id, $"{limit.Runs}", limit.UsdPerDay is { } usd ? Money.Format(usd) : "", $"{limit.Refusals}");
-                invocation.Output.Show(new { limits }, _ => invocation.Output.Write(table));
-                return ExitCode.Ok;
+                invocation.Output.Show(list, _ => invocation.Output.Write(table));
             }
         );
-        return command;
     }
 
     private static Command Remove(Terminal terminal)
     {
-        var (scope, name) = (Scope(), Name());
-        var command = new Command("remove", "Remove a limit.") { scope, name }.WithExamples("coordination admission remove agent triage");
-        Invocation.Attach(
+        var (scope, name, note) = (Scope(), Name(), Note());
+        var command = new Command("remove", "Remove a limit.") { scope, name, note }.WithExamples(
+            "coordination admission remove agent triage"
+        );
+        return Invocation.Attach(
             command,
             terminal,
             async (invocation, cancellationToken) =>
             {
-                var (covered, named) = (ScopeOf(invocation.Arguments.GetValue(scope)!), invocation.Arguments.GetValue(name)!);
+                var (arguments, output) = (invocation.Arguments, invocation.Output);
+                var (covered, named) = (AdmissionService.ScopeOf(arguments.GetValue(scope)!), arguments.GetValue(name)!);
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
-                var removal = admin.Admission.RemoveAsync(covered, named, cancellationToken);
-                await CheckedAsync(removal);
-                var id = AdmissionRules.IdOf(covered, named);
-                if (!await removal)
-                    throw new CommandFailure(ExitCode.NotFound, $"There is no limit {id}. `coordination admission list` shows the limits.");
-                await admin.TellAsync("admission.remove", id, reason: null, "removed", cancellationToken);
-                invocation.Output.Show(new { id, removed = true }, _ => invocation.Output.Line($"Removed the limit {id}."));
-                return ExitCode.Ok;
+                var limit = await admin.Admission.RemoveAsync(
+                    AdminClient.User,
+                    covered,
+                    named,
+                    arguments.GetValue(note),
+                    cancellationToken
+                );
+                output.Show(new { limit.Id, removed = true }, _ => output.Line($"Removed the limit {limit.Id}."));
             }
         );
-        return command;
     }
 
     private static Argument<string> Scope() => new("SCOPE") { Description = "agent, caller or team." };
@@ -105,53 +105,5 @@ internal static class AdmissionCommand
     private static Argument<string> Name() =>
         new("NAME") { Description = "The agent type, requester or team. A final * covers each name with that prefix separately." };
 
-    private static AdmissionScope ScopeOf(string text) =>
-        text switch
-        {
-            "agent" => AdmissionScope.Agent,
-            "caller" => AdmissionScope.Caller,
-            "team" => AdmissionScope.Team,
-            _ => throw new CommandFailure(
-                ExitCode.Usage,
-                $"The scope '{Text.Bounded(text, 64)}' is unknown. It must be agent, caller or team."
-            ),
-        };
-
-    /// <summary>Returns the names of a scope; null for callers, which are not registered.</summary>
-    private static async Task<IReadOnlyList<string>?> KnownAsync(
-        AdminClient admin,
-        AdmissionScope scope,
-        CancellationToken cancellationToken
-    ) =>
-        scope switch
-        {
-            AdmissionScope.Agent => await admin.Runs.GetAgentTypesAsync(cancellationToken),
-            AdmissionScope.Team => [.. (await new TeamStore(admin.Units).ListAsync(cancellationToken)).Select(team => team.Name)],
-            _ => null,
-        };
-
-    private static async Task CheckedAsync(Task change)
-    {
-        try
-        {
-            await change;
-        }
-        catch (ArgumentException refused)
-        {
-            throw CommandFailure.Of(ExitCode.Usage, refused);
-        }
-    }
-
-    private sealed record Limit(string Id, int? Runs, decimal? UsdPerDay)
-    {
-        public string Describe() =>
-            string.Join(
-                " and ",
-                new[]
-                {
-                    Runs is null ? null : $"{Runs} unfinished run(s)",
-                    UsdPerDay is { } usd ? $"{Money.Format(usd)} a day" : null,
-                }.OfType<string>()
-            );
-    }
+    private static Option<string?> Note() => new("--note") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
 }

@@ -32,7 +32,7 @@ internal static partial class ContractExportCommand
         var language = new Option<string?>("--language") { Description = "Write one module of types and contracts instead of schemas." };
         language.AcceptOnlyFromAmong([.. ModuleLanguage.All.Select(one => one.Name)]);
         var lossy = new Option<bool>("--lossy") { Description = "Write the module even if its language cannot hold a member exactly." };
-        return Refusals.Attach(
+        return Invocation.Attach(
             new Command("export", "Write contracts to files, as JSON Schemas or as a typed module.")
             {
                 names,

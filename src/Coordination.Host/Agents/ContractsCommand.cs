@@ -35,7 +35,7 @@ internal static class ContractsCommand
     {
         var agent = new Option<string?>("--agent") { Description = "Only the contracts of this agent type.", HelpName = "TYPE" };
         var changed = new Option<bool>("--changed") { Description = "Only contracts whose schema changed without a new version." };
-        return Refusals.Attach(
+        return Invocation.Attach(
             new Command("list", "List contracts with their state and successor.") { agent, changed }.WithExamples(
                 "coordination contracts list",
                 "coordination contracts list --changed --json"
@@ -181,7 +181,7 @@ internal static class ContractsCommand
             terminal,
             async (invocation, admin, contract, cancellationToken) =>
             {
-                var by = new Operator(Viewer.AtCommandLine(LocalUser.Name), invocation.Arguments.GetValue(note));
+                var by = new Operator(AdminClient.User, invocation.Arguments.GetValue(note));
                 var changed = await change(invocation, admin.ContractService, by, contract, cancellationToken);
                 invocation.Output.Show(changed, _ => Print(changed, invocation.Output));
                 if (
@@ -203,7 +203,7 @@ internal static class ContractsCommand
         var agent = new Option<string?>("--agent") { Description = "The agent type, if several have the contract.", HelpName = "TYPE" };
         command.Add(name);
         command.Add(agent);
-        return Refusals.Attach(
+        return Invocation.Attach(
             command,
             terminal,
             async (invocation, cancellationToken) =>

@@ -21,7 +21,7 @@ internal static class BackendPrinter
                 Percent(row.ErrorRate),
                 Percent(row.RefusalRate),
                 Percent(row.RejectionRate),
-                Describe(row.Limits)
+                BackendService.Describe(row.Limits)
             );
         }
         output.Table(table, rows.Count, int.MaxValue, "backend");
@@ -32,14 +32,14 @@ internal static class BackendPrinter
     {
         Print("backend", entries[0].Name);
         if (entries[0].Set is { } set)
-            Print("settings", $"{Describe(BackendLimits.Of(set))} (set by {entries[0].SetBy})");
+            Print("settings", $"{BackendService.Describe(BackendLimits.Of(set))} (set by {entries[0].SetBy})");
         foreach (var row in entries.Select(BackendView.Of))
         {
             output.Line("");
             if (row.Team is not null)
                 Print("team", row.Team);
             Print("state", row.State);
-            Print("limits", Describe(row.Limits));
+            Print("limits", BackendService.Describe(row.Limits));
             Print("learned", row.LearnedLimit is { } learned ? $"concurrency {learned}" : "no limit");
             if (row.PausedUntil is not null)
                 Print("paused", $"until {Output.When(row.PausedUntil)}");
@@ -65,21 +65,6 @@ internal static class BackendPrinter
 
         // A team's text must not start a line of its own.
         void Print(string label, string value) => output.Line($"{label, -10}{Text.Bounded(value, 2_000)}");
-    }
-
-    public static string Describe(BackendLimits? limits)
-    {
-        if (limits is null)
-            return "not declared";
-        string?[] parts =
-        [
-            limits.Concurrency is { } concurrency ? $"concurrency {concurrency}" : null,
-            limits.CallsPerMinute is { } calls ? $"{calls} calls/min" : null,
-            limits.TokensPerMinute is { } tokens ? $"{tokens} tokens/min" : null,
-            limits.SlowAfterMs is { } ms ? $"slow after {(ms % 1_000 == 0 ? $"{ms / 1_000}s" : $"{ms}ms")}" : null,
-            .. limits.Weights.Select(weight => $"weight {weight.Key}={weight.Value}"),
-        ];
-        return string.Join(", ", parts.OfType<string>().DefaultIfEmpty("no limits"));
     }
 
     private static string? Percent(double? rate) => rate?.ToString("0.#%", CultureInfo.InvariantCulture);

@@ -93,18 +93,14 @@ internal static class BackendsCommand
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var known = await admin.Backends.ListAsync(cancellationToken);
                 await CheckTeamsAsync(admin, [.. given.Weights.Keys], cancellationToken);
-                await using var work = admin.Units.Create(alone: true);
-                var limits = BackendLimits.Of(
-                    await admin.Backends.SetAsync(
-                        work,
-                        backend,
-                        stored => options.Apply(invocation.Arguments, stored),
-                        LocalUser.Name,
-                        cancellationToken
-                    )
+                var limits = await admin.BackendService.SetAsync(
+                    AdminClient.User,
+                    backend,
+                    stored => options.Apply(invocation.Arguments, stored),
+                    invocation.Arguments.GetValue(note),
+                    cancellationToken
                 );
-                var settings = BackendPrinter.Describe(limits);
-                await CommitAsync(work, admin, "backend.set", backend, invocation.Arguments.GetValue(note), settings, cancellationToken);
+                var settings = BackendService.Describe(limits);
                 output.Show(new { name = backend, limits }, _ => output.Line($"Set backend '{backend}': {settings}."));
                 if (!known.Any(one => one.Name == backend))
                     output.Note(
@@ -134,10 +130,12 @@ internal static class BackendsCommand
                 var (backend, output) = (invocation.Arguments.GetValue(name)!, invocation.Output);
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 await FindAsync(admin, backend, cancellationToken);
-                await using var work = admin.Units.Create(alone: true);
-                var reset = await admin.Backends.ResetAsync(work, backend, cancellationToken);
-                if (reset)
-                    await CommitAsync(work, admin, "backend.reset", backend, invocation.Arguments.GetValue(note), null, cancellationToken);
+                var reset = await admin.BackendService.ResetAsync(
+                    AdminClient.User,
+                    backend,
+                    invocation.Arguments.GetValue(note),
+                    cancellationToken
+                );
                 output.Show(
                     new { name = backend, reset },
                     _ =>
@@ -167,16 +165,24 @@ internal static class BackendsCommand
                 var (backend, output) = (invocation.Arguments.GetValue(name)!, invocation.Output);
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var found = await FindAsync(admin, backend, cancellationToken);
-                await using var work = admin.Units.Create(alone: true);
-                if (found[0].Set is not { } stored || !await admin.Backends.RemoveAsync(work, backend, cancellationToken))
+                var stored = found[0].Set is { } set ? BackendLimits.Of(set) : null;
+                if (
+                    stored is null
+                    || !await admin.BackendService.RemoveAsync(
+                        AdminClient.User,
+                        backend,
+                        stored,
+                        invocation.Arguments.GetValue(note),
+                        cancellationToken
+                    )
+                )
                 {
                     throw new CommandFailure(
                         ExitCode.NotFound,
                         $"Backend '{backend}' has no settings from `backends set`. `coordination backends reset` forgets its state."
                     );
                 }
-                var settings = BackendPrinter.Describe(BackendLimits.Of(stored));
-                await CommitAsync(work, admin, "backend.remove", backend, invocation.Arguments.GetValue(note), settings, cancellationToken);
+                var settings = BackendService.Describe(stored);
                 output.Show(
                     new { name = backend, removed = true },
                     _ => output.Line($"Removed the settings of backend '{backend}': {settings}.")
@@ -217,21 +223,5 @@ internal static class BackendsCommand
                 $"There is no team '{Text.Bounded(unknown, 64)}'{Nearest.Hint(unknown, teams)}. `coordination teams list` shows the names."
             );
         }
-    }
-
-    /// <summary>Commits a change together with its entry in the audit log.</summary>
-    private static Task CommitAsync(
-        IUnitOfWork work,
-        AdminClient admin,
-        string kind,
-        string backend,
-        string? note,
-        string? detail,
-        CancellationToken cancellationToken
-    )
-    {
-        var entry = new AuditEntry(Viewer.AtCommandLine(LocalUser.Name), kind, backend, null, "done", note, detail);
-        work.Execute(new AuditTrail(admin.Units).Line(entry));
-        return work.CommitAsync(cancellationToken);
     }
 }

@@ -53,7 +53,7 @@ internal static class AnswerCommand
                 await admin.ActAsync(
                     new OperationRequest
                     {
-                        Kind = OperationKind.BallotAnswer,
+                        Kind = AuditKind.BallotAnswer,
                         Targets = [new OperationTarget { Ballot = ballot.BallotId }],
                         Parameters = new OperationParameters { Option = JsonSerializer.SerializeToElement(chosen) },
                         Reason = invocation.Arguments.GetValue(note),
@@ -113,7 +113,7 @@ internal static class AnswerCommand
                 await admin.ActAsync(
                     new OperationRequest
                     {
-                        Kind = OperationKind.BallotReport,
+                        Kind = AuditKind.BallotReport,
                         Targets = [new OperationTarget { Ballot = ballot.BallotId }],
                         Parameters = new OperationParameters { Right = option },
                     },

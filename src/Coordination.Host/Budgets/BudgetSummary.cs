@@ -43,17 +43,9 @@ internal sealed record BudgetSummary
     public static string RaiseCommand(string id, bool usd, bool tokens) =>
         PrintedCommand.Of("budgets raise", id).Option("usd", usd ? "N" : null).Option("tokens", tokens ? "N" : null).ToString();
 
-    public string Limit() =>
-        string.Join(
-            " and ",
-            new[]
-            {
-                LimitUsd is { } usd ? Money.Format(usd) : null,
-                LimitTokens is { } tokens ? $"{tokens:N0} tokens" : null,
-            }.OfType<string>()
-        );
+    public string Limit() => BudgetService.DescribeLimit(LimitUsd, LimitTokens);
 
     public string Spent() => SpentUsd is { } usd ? $"{(UnknownCalls > 0 ? "at least " : "")}{Money.Format(usd)}" : "unknown";
 
-    public string Policy() => Strict ? $"{Mode}, strict" : Mode;
+    public string Policy() => BudgetService.DescribePolicy(Mode, Strict);
 }

@@ -80,10 +80,10 @@ internal static class BudgetsCommand
                 );
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var budget = await ChangeAsync(
-                    admin.Budgets.SetAsync(
+                    admin.BudgetService.SetAsync(
+                        AdminClient.User,
                         covered,
                         period,
-                        LocalUser.Name,
                         usd,
                         tokens,
                         policy,
@@ -92,7 +92,6 @@ internal static class BudgetsCommand
                     ),
                     ExitCode.NotFound
                 );
-                await admin.TellAsync("budget.set", budget.Id, reason: null, $"{budget.Limit()} ({budget.Policy()})", cancellationToken);
                 output.Show(budget, _ => output.Line(Describe(budget)));
                 if (usd is not null && (await admin.Prices.ListAsync(cancellationToken)).Count == 0)
                     output.Note("The price list is empty. Unless agents set prices in code, run `coordination prices import FILE`.");
@@ -179,11 +178,17 @@ internal static class BudgetsCommand
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var before = await FindAsync(admin, invocation.Arguments.GetValue(id)!, cancellationToken);
                 var budget = await ChangeAsync(
-                    admin.Budgets.RaiseAsync(before.Id, LocalUser.Name, usd, tokens, cancellationToken),
+                    admin.BudgetService.RaiseAsync(
+                        AdminClient.User,
+                        before.Id,
+                        usd,
+                        tokens,
+                        invocation.Arguments.GetValue(note),
+                        cancellationToken
+                    ),
                     ExitCode.Usage
                 );
                 var change = $"from {before.Limit()} to {budget.Limit()}";
-                await admin.TellAsync("budget.raise", budget.Id, invocation.Arguments.GetValue(note), change, cancellationToken);
                 invocation.Output.Show(budget, _ => invocation.Output.Line($"Raised budget {budget.Id} {change}.{Resumed(before)}"));
                 return ExitCode.Ok;
             }
@@ -207,28 +212,16 @@ internal static class BudgetsCommand
             {
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var budget = await FindAsync(admin, invocation.Arguments.GetValue(id)!, cancellationToken);
-                var (reason, cancelling) = (invocation.Arguments.GetValue(note) ?? $"held by budget {budget.Id}", new List<Guid>());
-                foreach (var run in await admin.Budgets.HeldRunsAsync(budget.Id, cancellationToken))
-                {
-                    var request = new OperationRequest
-                    {
-                        Kind = OperationKind.RunCancel,
-                        Targets = [new OperationTarget { Run = run }],
-                        Reason = reason,
-                    };
-                    try
-                    {
-                        await admin.ActAsync(request, LocalUser.Name, cancellationToken);
-                        cancelling.Add(run);
-                    }
-                    catch (CommandFailure refused) when (refused.Code == ExitCode.Failed)
-                    {
-                        // The cancellation of its root may have ended it already.
-                        invocation.Output.Note($"Skipped run {run}: {refused.Message}");
-                    }
-                }
-                if (cancelling.Count > 0)
-                    await admin.TellAsync("budget.cancel", budget.Id, reason, $"{cancelling.Count} run(s)", cancellationToken);
+                var reason = invocation.Arguments.GetValue(note) ?? $"held by budget {budget.Id}";
+                var held = await admin.Budgets.HeldRunsAsync(budget.Id, cancellationToken);
+                var entry = new AuditEntry(AdminClient.User, AuditKind.BudgetCancel, budget.Id, null, "done", reason);
+                var cancelling = held is []
+                    ? []
+                    : await admin.AuditTrail.ChangeInStepsAsync(
+                        entry,
+                        steps => CancelAsync(admin, held, reason, steps, invocation.Output, cancellationToken),
+                        cancellationToken
+                    );
                 invocation.Output.Show(
                     new { budget.Id, cancelling },
                     _ =>
@@ -242,6 +235,41 @@ internal static class BudgetsCommand
             }
         );
         return command;
+    }
+
+    /// <summary>Cancels each run with an operation of its own, and returns those whose cancellation was requested.</summary>
+    private static async Task<List<Guid>> CancelAsync(
+        AdminClient admin,
+        IReadOnlyList<Guid> runs,
+        string reason,
+        AuditedSteps steps,
+        Output output,
+        CancellationToken cancellationToken
+    )
+    {
+        await steps.StartAsync();
+        List<Guid> cancelling = [];
+        foreach (var run in runs)
+        {
+            var request = new OperationRequest
+            {
+                Kind = AuditKind.RunCancel,
+                Targets = [new OperationTarget { Run = run }],
+                Reason = reason,
+            };
+            try
+            {
+                await admin.ActAsync(request, LocalUser.Name, cancellationToken);
+                cancelling.Add(run);
+            }
+            catch (CommandFailure refused) when (refused.Code == ExitCode.Failed)
+            {
+                // The cancellation of its root may have ended it already.
+                output.Note($"Skipped run {run}: {refused.Message}");
+            }
+        }
+        steps.Detail = $"{cancelling.Count} run(s)";
+        return cancelling;
     }
 
     private static Command Remove(Terminal terminal)
@@ -258,14 +286,7 @@ internal static class BudgetsCommand
             {
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var budget = await FindAsync(admin, invocation.Arguments.GetValue(id)!, cancellationToken);
-                if (await admin.Budgets.RemoveAsync(budget.Id, cancellationToken))
-                    await admin.TellAsync(
-                        "budget.remove",
-                        budget.Id,
-                        invocation.Arguments.GetValue(note),
-                        $"{budget.Limit()} ({budget.Policy()})",
-                        cancellationToken
-                    );
+                await admin.BudgetService.RemoveAsync(AdminClient.User, budget.Id, invocation.Arguments.GetValue(note), cancellationToken);
                 invocation.Output.Show(
                     new { budget.Id, removed = true },
                     _ => invocation.Output.Line($"Removed budget {budget.Id}.{Resumed(budget)}")

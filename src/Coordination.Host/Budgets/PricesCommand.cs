@@ -59,12 +59,11 @@ internal static class PricesCommand
                     );
                 }
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
-                await admin.Prices.SetAsync(list.Prices, LocalUser.Name, cancellationToken);
-                await admin.TellAsync(
-                    "prices.import",
-                    Text.Bounded(Path.GetFileName(name), 200),
-                    reason: null,
-                    $"{list.Prices.Count} price(s) imported, {list.Invalid.Count} invalid",
+                await admin.BudgetService.ImportPricesAsync(
+                    AdminClient.User,
+                    Path.GetFileName(name),
+                    list.Prices,
+                    list.Invalid.Count,
                     cancellationToken
                 );
                 output.Show(

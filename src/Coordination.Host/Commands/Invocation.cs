@@ -48,7 +48,20 @@ internal sealed class Invocation
         Terminal.Folder is { } folder && Path.Combine(folder, DatabaseFile.OfDev) is var file && File.Exists(file) ? file : null;
 
     /// <summary>Makes a command run its body with one <see cref="Invocation"/> and turns what it throws into message and exit code.</summary>
-    public static void Attach(Command command, Terminal terminal, Func<Invocation, CancellationToken, Task<int>> body) =>
+    public static Command Attach(Command command, Terminal terminal, Func<Invocation, CancellationToken, Task> body) =>
+        Attach(
+            command,
+            terminal,
+            async (invocation, cancellationToken) =>
+            {
+                await body(invocation, cancellationToken);
+                return ExitCode.Ok;
+            }
+        );
+
+    /// <summary>The same for a body that chooses its exit code.</summary>
+    public static Command Attach(Command command, Terminal terminal, Func<Invocation, CancellationToken, Task<int>> body)
+    {
         command.SetAction(
             async (arguments, cancellationToken) =>
             {
@@ -72,4 +85,6 @@ internal sealed class Invocation
                 }
             }
         );
+        return command;
+    }
 }

@@ -52,7 +52,7 @@ internal static class DiscardCommand
                         await admin.ActAsync(
                             new OperationRequest
                             {
-                                Kind = OperationKind.LetterDiscard,
+                                Kind = AuditKind.DeadLetterDiscard,
                                 Targets = [new OperationTarget { Letter = id }],
                                 Reason = given.GetValue(because),
                             },

@@ -49,7 +49,7 @@ internal static class EditCommand
                     await admin.ActAsync(
                         new OperationRequest
                         {
-                            Kind = OperationKind.LetterEdit,
+                            Kind = AuditKind.DeadLetterEdit,
                             Targets = [new OperationTarget { Letter = number }],
                             Parameters = new OperationParameters { Body = text },
                         },

@@ -106,7 +106,7 @@ internal static class RetryCommand
         var (id, me, viewer) = (Guid.CreateVersion7(), $"cli-{Environment.ProcessId}", Viewer.AtCommandLine(by));
         var request = new OperationRequest
         {
-            Kind = OperationKind.LetterRetry,
+            Kind = AuditKind.DeadLetterRetry,
             Parameters = new OperationParameters { PerSecond = perSecond },
         };
         IReadOnlyList<OperationTarget> targets = [.. which.Select(letter => new OperationTarget { Letter = letter })];

@@ -108,7 +108,7 @@ internal static class EffectsCommand
         CancellationToken cancellationToken
     )
     {
-        var (calls, viewer) = (new EffectCallReads(admin.Views, admin.AuditTrail), Viewer.AtCommandLine(LocalUser.Name));
+        var (calls, viewer) = (new EffectCallReads(admin.Views, admin.AuditTrail), AdminClient.User);
         try
         {
             foreach (var effect in effects.Where(effect => effect.Status == "indoubt"))
@@ -180,7 +180,7 @@ internal static class EffectsCommand
                 await admin.ActAsync(
                     new OperationRequest
                     {
-                        Kind = OperationKind.EffectResolve,
+                        Kind = AuditKind.EffectResolve,
                         Targets = [new OperationTarget { Run = effect.RunId, Effect = effect.Key }],
                         Parameters = new OperationParameters { Verdict = said, Result = returned ?? default },
                         Reason = invocation.Arguments.GetValue(note),
@@ -237,7 +237,7 @@ internal static class EffectsCommand
                 await admin.ActAsync(
                     new OperationRequest
                     {
-                        Kind = OperationKind.EffectRelease,
+                        Kind = AuditKind.EffectRelease,
                         Targets = [new OperationTarget { Run = effect.RunId, Effect = effect.Key }],
                         Reason = invocation.Arguments.GetValue(note),
                     },

@@ -26,7 +26,7 @@ internal static class ErasureDialog
         command.Add(dryRun);
         command.Add(yes);
         command.Add(note);
-        return Refusals.AttachWithExitCode(
+        return Invocation.Attach(
             command,
             terminal,
             async (invocation, cancellationToken) =>
@@ -50,7 +50,7 @@ internal static class ErasureDialog
                     if (!plan.Preview.IsEmpty || plan.ErasesRequester)
                         Confirm(terminal);
                 }
-                var result = await admin.Erasures.ExecuteAsync(plan, Viewer.AtCommandLine(LocalUser.Name), Progress, cancellationToken);
+                var result = await admin.Erasures.ExecuteAsync(plan, AdminClient.User, Progress, cancellationToken);
                 return Report(output, "Erased", result);
 
                 void Progress(int trees)

@@ -10,7 +10,7 @@ internal static class ErasuresCommand
         new("erasures", "Export the list of erasures, and apply it after restoring a backup.") { Export(terminal), Apply(terminal) };
 
     private static Command Export(Terminal terminal) =>
-        Refusals.Attach(
+        Invocation.Attach(
             new Command(
                 "export",
                 "Print the ids of all erased runs, ballots and records as JSON. Keep them outside the database."

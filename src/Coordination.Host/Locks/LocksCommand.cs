@@ -14,7 +14,7 @@ internal static class LocksCommand
     private static Command List(Terminal terminal)
     {
         var options = new NameOptions("lock");
-        return Refusals.Attach(
+        return Invocation.Attach(
             new Command("list", "List the locks that are held or waited for.")
             {
                 options.Prefix,
@@ -48,7 +48,7 @@ internal static class LocksCommand
     private static Command Show(Terminal terminal)
     {
         var options = new NameOptions("lock");
-        return Refusals.Attach(
+        return Invocation.Attach(
             new Command("show", "Show a lock's holders, and its waiters in the order of their queue.")
             {
                 options.Name,
@@ -125,7 +125,7 @@ internal static class LocksCommand
             true,
             "The holder, from `locks show`. Nothing is released if this run no longer holds the lock."
         );
-        return Refusals.Attach(
+        return Invocation.Attach(
             new Command(
                 "release",
                 "Take a lock from its holder. A holder that has started is stopped by force, and fails with LOCK_TIMEOUT."
@@ -150,7 +150,7 @@ internal static class LocksCommand
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var holder = await IdKind.Run.FindAsync(admin, invocation.Arguments.GetValue(run)!, cancellationToken);
                 var released = await admin.LockService.ReleaseAsync(
-                    Viewer.AtCommandLine(LocalUser.Name),
+                    AdminClient.User,
                     tenant,
                     name,
                     holder,

@@ -25,7 +25,7 @@ internal static class RecordsCommand
     private static Command List(Terminal terminal)
     {
         var options = new NameOptions("record");
-        return Refusals.Attach(
+        return Invocation.Attach(
             new Command("list", "List the records with their current versions.")
             {
                 options.Prefix,
@@ -50,7 +50,7 @@ internal static class RecordsCommand
             MaxVersion,
             "--at must be a version, from 1."
         );
-        return Refusals.Attach(
+        return Invocation.Attach(
             new Command("show", "Show a record's value and version.") { options.Name, options.Tenant, at }.WithExamples(
                 "coordination records show account/17",
                 "coordination records show account/17 --at 3 --json"
@@ -90,7 +90,7 @@ internal static class RecordsCommand
     private static Command History(Terminal terminal)
     {
         var options = new NameOptions("record");
-        return Refusals.Attach(
+        return Invocation.Attach(
             new Command("history", "List a record's versions, newest first, with the run that wrote each.")
             {
                 options.Name,
@@ -121,7 +121,7 @@ internal static class RecordsCommand
             HelpName = "VERSION",
             Required = true,
         }.Within(0, MaxVersion, "--if-version must be the version that you read, or 0 for a new record.");
-        return Refusals.Attach(
+        return Invocation.Attach(
             new Command("put", "Replace a record's value, if it still has the given version and no run holds its lock.")
             {
                 options.Name,
@@ -137,7 +137,7 @@ internal static class RecordsCommand
                 var value = await ReadAsync(arguments.GetValue(file)!, name, terminal, cancellationToken);
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var written = await admin.LockService.PutAsync(
-                    Viewer.AtCommandLine(LocalUser.Name),
+                    AdminClient.User,
                     tenant,
                     name,
                     value,

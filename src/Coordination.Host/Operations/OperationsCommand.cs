@@ -105,7 +105,7 @@ internal static class OperationsCommand
                 var operation = await FindAsync(admin, invocation.Arguments.GetValue(id)!, cancellationToken);
                 try
                 {
-                    await admin.Runner.SetStatusAsync(operation.Id, status, Viewer.AtCommandLine(LocalUser.Name), cancellationToken);
+                    await admin.Runner.SetStatusAsync(operation.Id, status, AdminClient.User, cancellationToken);
                 }
                 catch (GuardFailedException)
                 {

@@ -7,7 +7,7 @@ namespace Coordination.Host.CommandLine;
 /// <summary><c>restore</c>: the steps before and after a database is replaced with its backup.</summary>
 internal static class RestoreCommand
 {
-    private static Viewer Operator => Viewer.AtCommandLine(LocalUser.Name);
+    private static Viewer Operator => AdminClient.User;
 
     public static Command Build(Terminal terminal) =>
         new("restore", "Resume work safely after restoring a backup.")
@@ -25,7 +25,7 @@ internal static class RestoreCommand
             Description = "Omit runs and effects before this time or age, such as 2d. It must precede the backup.",
             HelpName = "TIME",
         };
-        return Refusals.Attach(
+        return Invocation.Attach(
             new Command(
                 "save",
                 "On the old database: print its cancellations, stops, erasures, effects and spend as JSON, without content."
@@ -129,7 +129,7 @@ internal static class RestoreCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         command.Add(path);
-        return Refusals.Attach(
+        return Invocation.Attach(
             command.WithExamples($"coordination restore {command.Name} later.json"),
             terminal,
             async (invocation, cancellationToken) =>

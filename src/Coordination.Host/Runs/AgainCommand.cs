@@ -62,7 +62,7 @@ internal static class AgainCommand
                 ).Run;
                 var request = new OperationRequest
                 {
-                    Kind = OperationKind.RunAgain,
+                    Kind = AuditKind.RunAgain,
                     Targets = [new OperationTarget { Run = run.RunId }],
                     Parameters = new OperationParameters
                     {

@@ -103,7 +103,7 @@ internal static class ExportCommand
     {
         try
         {
-            return await admin.Exporter.ExportAsync(runId, step, Viewer.AtCommandLine(LocalUser.Name), cancellationToken);
+            return await admin.Exporter.ExportAsync(runId, step, AdminClient.User, cancellationToken);
         }
         catch (Refusal refusal)
         {
@@ -123,12 +123,7 @@ internal static class ExportCommand
         RecordingFolder manifest;
         try
         {
-            manifest = await admin.Exporter.ExportUnfinishedAsync(
-                folder,
-                agentType,
-                Viewer.AtCommandLine(LocalUser.Name),
-                cancellationToken
-            );
+            manifest = await admin.Exporter.ExportUnfinishedAsync(folder, agentType, AdminClient.User, cancellationToken);
         }
         catch (Refusal refusal) when (refusal.Status == System.Net.HttpStatusCode.NotFound)
         {

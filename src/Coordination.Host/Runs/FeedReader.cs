@@ -37,9 +37,9 @@ internal sealed class FeedReader(AdminClient admin, Guid runId, string? after, C
                 return false;
             if (!isAudited && !admin.IsTeam && events.Current is { Kind: FeedEventKind.Text or FeedEventKind.Replaced })
             {
-                var viewer = Viewer.AtCommandLine(LocalUser.Name);
+                var viewer = AdminClient.User;
                 await admin.AuditTrail.WriteAsync(
-                    new(viewer, "payload.read", $"live text of run {runId}", runId, "done"),
+                    new(viewer, AuditKind.PayloadRead, $"live text of run {runId}", runId, "done"),
                     cancellationToken
                 );
                 isAudited = true;

@@ -272,7 +272,7 @@ internal static class RunsCommand
                 await admin.ActAsync(
                     new OperationRequest
                     {
-                        Kind = OperationKind.RunCancel,
+                        Kind = AuditKind.RunCancel,
                         Targets = [new OperationTarget { Run = run.RunId }],
                         Parameters = new OperationParameters { Force = invocation.Arguments.GetValue(force) ? true : null },
                         Reason = invocation.Arguments.GetValue(note),
@@ -330,7 +330,7 @@ internal static class RunsCommand
                 await admin.ActAsync(
                     new OperationRequest
                     {
-                        Kind = OperationKind.RunUndo,
+                        Kind = AuditKind.RunUndo,
                         Parameters = new OperationParameters { ByHand = invocation.Arguments.GetValue(byHand) },
                         Targets = [new OperationTarget { Run = runId }],
                         Reason = invocation.Arguments.GetValue(note),
@@ -377,7 +377,7 @@ internal static class RunsCommand
                 await admin.ActAsync(
                     new OperationRequest
                     {
-                        Kind = OperationKind.RunAnswer,
+                        Kind = AuditKind.RunAnswer,
                         Targets =
                         [
                             new OperationTarget

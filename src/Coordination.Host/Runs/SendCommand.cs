@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Data.Common;
 using System.Text.Json;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
@@ -38,16 +37,16 @@ internal static class SendCommand
                 );
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var runId = await IdKind.Run.FindAsync(admin, arguments.GetValue(run)!, cancellationToken);
-                var receipt = await SendAsync(admin, runId, arguments.GetValue(name)!, json, arguments.GetValue(id), cancellationToken);
-                // A team cannot write the audit log. The message itself names its login.
-                if (!receipt.IsRepeat && !admin.IsTeam)
-                    await AuditAsync(
-                        admin,
-                        runId,
-                        $"message {arguments.GetValue(name)} ({receipt.Id})",
-                        invocation.Output,
-                        cancellationToken
-                    );
+                var messageId = arguments.GetValue(id) ?? $"{Guid.CreateVersion7()}";
+                var receipt = await SendAsync(
+                    admin,
+                    runId,
+                    arguments.GetValue(name)!,
+                    json,
+                    messageId,
+                    invocation.Output,
+                    cancellationToken
+                );
                 invocation.Output.Show(
                     new
                     {
@@ -70,14 +69,20 @@ internal static class SendCommand
         Guid runId,
         string name,
         JsonElement payload,
-        string? id,
+        string id,
+        Output output,
         CancellationToken cancellationToken
     )
     {
-        MessageReceipt receipt;
+        var entry = new AuditEntry(AdminClient.User, AuditKind.RunMessage, $"run {runId}", null, "done", Detail: $"message {name} ({id})");
         try
         {
-            receipt = await admin.Runs.SendAsync(runId, name, payload, id, cancellationToken);
+            return await admin.ChangeAsAnyLoginAsync(
+                entry,
+                line => admin.Runs.SendWithAsync(runId, name, payload, id, line, cancellationToken),
+                output,
+                cancellationToken
+            );
         }
         catch (ArgumentException invalid)
         {
@@ -92,20 +97,6 @@ internal static class SendCommand
                 _ => ExitCode.Failed,
             };
             throw new CommandFailure(code, refusal.Message, inner: refusal);
-        }
-        return receipt;
-    }
-
-    /// <summary>The message is stored by now, so the command must not fail: its user would send it again.</summary>
-    private static async Task AuditAsync(AdminClient admin, Guid runId, string detail, Output output, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await admin.TellAsync("run.message", $"run {runId}", reason: null, detail, cancellationToken);
-        }
-        catch (Exception error) when (error is DbException or TimeoutException)
-        {
-            output.Note("The message was sent, but the audit log could not be written.");
         }
     }
 

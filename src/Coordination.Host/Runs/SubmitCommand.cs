@@ -136,7 +136,7 @@ internal static class SubmitCommand
                     StartAt = start,
                     Labels = [.. (arguments.GetValue(labels) ?? []).Select(LabelOf)],
                 };
-                var id = await SubmitAsync(admin, plan, options, cancellationToken);
+                var id = await SubmitAsync(admin, plan, options, invocation.Output, cancellationToken);
                 if (start is not null)
                     invocation.Output.Note(
                         $"The start time is {Output.When(start)}{(start > now ? "" : ", which has passed, so the run starts now")}."
@@ -160,11 +160,24 @@ internal static class SubmitCommand
             ? new(key, value)
             : throw new CommandFailure(ExitCode.Usage, "--label must be KEY=VALUE, for example customer=17.");
 
-    private static async Task<Guid> SubmitAsync(AdminClient admin, RunPlan plan, SubmitOptions options, CancellationToken cancellationToken)
+    private static async Task<Guid> SubmitAsync(
+        AdminClient admin,
+        RunPlan plan,
+        SubmitOptions options,
+        Output output,
+        CancellationToken cancellationToken
+    )
     {
+        var runId = options.RunId ?? Guid.CreateVersion7();
+        var entry = new AuditEntry(AdminClient.User, AuditKind.RunSubmit, $"run {runId}", runId, "done");
         try
         {
-            return await admin.Runs.SubmitAsync(plan, options, cancellationToken);
+            return await admin.ChangeAsAnyLoginAsync(
+                entry,
+                line => admin.Runs.SubmitWithAsync(plan, line is null ? options : options with { RunId = runId }, line, cancellationToken),
+                output,
+                cancellationToken
+            );
         }
         catch (ArgumentException refused) when (refused.ParamName == nameof(options))
         {

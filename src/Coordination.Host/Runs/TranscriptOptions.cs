@@ -30,7 +30,7 @@ internal sealed class TranscriptOptions
             return null;
         try
         {
-            var viewer = Viewer.AtCommandLine(LocalUser.Name);
+            var viewer = AdminClient.User;
             var page = await admin.Transcripts.PageAsync(viewer, new(runId, step, After: null, MaxSteps), cancellationToken);
             if (page.Next is { } last)
                 invocation.Output.Note($"The transcript is too long, and ends with step {last}. Use --step for the later steps.");

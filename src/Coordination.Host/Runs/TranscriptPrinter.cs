@@ -22,6 +22,7 @@ internal sealed class TranscriptPrinter(Output output)
             if (entry.Tool is { } tool)
                 Print(tool, attempt);
             Quote("note", entry.Note);
+            Quote("question", entry.Answer is { ToolCall: null } answer ? answer.Question : null);
             Quote("human answer", TextOf(entry.Answer?.Value));
         }
         Line("note", step.Notice);

@@ -12,7 +12,7 @@ namespace Coordination.Host.Schedules;
 /// <summary><c>schedules</c>: plans that start at the times of a cron expression.</summary>
 internal static class SchedulesCommand
 {
-    private static Viewer Operator => Viewer.AtCommandLine(LocalUser.Name);
+    private static Viewer Operator => AdminClient.User;
 
     public static Command Build(Terminal terminal) =>
         new("schedules", "Start a plan at the times of a cron expression.")
@@ -84,7 +84,7 @@ internal static class SchedulesCommand
         var priority = Text("--priority", "PRIORITY", "The priority of the runs: low, normal or high. Default: normal.");
         priority.AcceptOnlyFromAmong("low", "normal", "high");
         var fairnessKey = Text("--fairness-key", "KEY", "The fairness key of the runs.");
-        return Refusals.Attach(
+        return Invocation.Attach(
             new Command(
                 "add",
                 "Add a schedule or replace its plan and options, and print its next five times. A paused schedule stays paused."
@@ -143,7 +143,7 @@ internal static class SchedulesCommand
     private static Command List(Terminal terminal)
     {
         var names = Names();
-        return Refusals.Attach(
+        return Invocation.Attach(
             new Command("list", "List the schedules with their next time and their last run.")
             {
                 names.Prefix,
@@ -166,7 +166,7 @@ internal static class SchedulesCommand
         var command = new Command(verb, description) { names.Name, names.Tenant }.WithExamples($"coordination schedules {verb} nightly");
         if (isAudited)
             command.Add(names.Note);
-        return Refusals.Attach(
+        return Invocation.Attach(
             command,
             terminal,
             async (invocation, cancellationToken) =>

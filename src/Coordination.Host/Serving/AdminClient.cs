@@ -15,6 +15,9 @@ internal sealed class AdminClient : IAsyncDisposable
 
     private AdminClient(ServiceProvider services) => this.services = services;
 
+    /// <summary>The local user, whom the audit log names.</summary>
+    public static Viewer User => Viewer.AtCommandLine(LocalUser.Name);
+
     public IQueries Views => new ViewQueries(Units);
 
     public RunClient Runs => services.GetRequiredService<RunClient>();
@@ -29,7 +32,13 @@ internal sealed class AdminClient : IAsyncDisposable
 
     public BudgetClient Budgets => services.GetRequiredService<BudgetClient>();
 
-    public AdmissionClient Admission => services.GetRequiredService<AdmissionClient>();
+    public AdmissionService Admission => services.GetRequiredService<AdmissionService>();
+
+    public StopService StopService => services.GetRequiredService<StopService>();
+
+    public BudgetService BudgetService => services.GetRequiredService<BudgetService>();
+
+    public BackendService BackendService => services.GetRequiredService<BackendService>();
 
     public PriceClient Prices => services.GetRequiredService<PriceClient>();
 
@@ -55,18 +64,9 @@ internal sealed class AdminClient : IAsyncDisposable
 
     public StopReach StopReach => services.GetRequiredService<StopReach>();
 
-    /// <summary>Writes a line of the audit for an action that is no stored operation.</summary>
-    public Task TellAsync(string kind, string target, string? reason, string detail, CancellationToken cancellationToken) =>
-        services
-            .GetRequiredService<IAuditTrail>()
-            .WriteAsync(
-                new AuditEntry(Viewer.AtCommandLine(LocalUser.Name), kind, target, null, "done", reason, detail),
-                cancellationToken
-            );
-
     public ITimers Timers => services.GetRequiredService<ITimers>();
 
-    /// <summary>Through it goes everything a command changes, as from the monitor: checked, once, with a line in the audit.</summary>
+    /// <summary>Carries out the changes that have a preview or many targets.</summary>
     public OperationService OperationService => services.GetRequiredService<OperationService>();
 
     public OperationRunner Runner => services.GetRequiredService<OperationRunner>();
@@ -90,7 +90,7 @@ internal sealed class AdminClient : IAsyncDisposable
     public RunExporter Exporter => services.GetRequiredService<RunExporter>();
     public TranscriptReads Transcripts => services.GetRequiredService<TranscriptReads>();
 
-    public IAuditTrail AuditTrail => services.GetRequiredService<IAuditTrail>();
+    public AuditTrail AuditTrail => services.GetRequiredService<AuditTrail>();
 
     public AuditReads Audit => services.GetRequiredService<AuditReads>();
 
@@ -136,6 +136,22 @@ internal sealed class AdminClient : IAsyncDisposable
                 inner: refusal
             );
         }
+    }
+
+    /// <summary>Makes a change that a team's login may make too. Such a login has no right to the audit log, so its change gets no entry.</summary>
+    public async Task<T> ChangeAsAnyLoginAsync<T>(
+        AuditEntry entry,
+        Func<Statement?, Task<T>> change,
+        Output output,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!IsTeam && await AuditTrail.MayWriteAsync(cancellationToken))
+            return await AuditTrail.ChangeThroughAsync(entry, change);
+        var result = await change(null);
+        if (!IsTeam)
+            output.Note("This login may not write the audit log, so the change has no entry.");
+        return result;
     }
 
     public ValueTask DisposeAsync() => services.DisposeAsync();

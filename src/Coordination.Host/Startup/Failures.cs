@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using Coordination.Host.CommandLine;
 using Coordination.Persistence;
@@ -14,6 +15,13 @@ internal static class Failures
         exception switch
         {
             CommandFailure known => known,
+            Monitor.Refusal refusal => new(
+                refusal.Status == HttpStatusCode.NotFound ? ExitCode.NotFound
+                    : refusal.Problems is null ? ExitCode.Failed
+                    : ExitCode.Usage,
+                refusal.Detail ?? $"{refusal.Title}.",
+                inner: refusal
+            ),
             Gateway.GatewayException refused => new(ExitCode.Usage, refused.Message),
             SchemaOutdatedException outdated => new(ExitCode.PendingMigrations, outdated.Message, [.. outdated.Pending]),
             OptionsValidationException options => new(ExitCode.Usage, string.Join('\n', options.Failures)),

@@ -59,9 +59,15 @@ internal static class StopCommands
                     var target = await TargetAsync(admin, what, which, cancellationToken);
                     var reason = invocation.Arguments.GetValue(note);
                     var time = invocation.Arguments.GetValue(length) is { } seconds ? TimeSpan.FromSeconds(seconds) : (TimeSpan?)null;
-                    var stopped = await admin.Stops.StopAsync(target, LocalUser.Name, reason, time, cancellationToken);
-                    await admin.TellAsync("stop.set", stopped.Stop.Covers, reason, $"stop {stopped.Stop.Id}", cancellationToken);
-                    invocation.Output.Show(stopped, _ => Tell(invocation.Output, stopped));
+                    var stopped = await admin.StopService.SetAsync(
+                        AdminClient.User,
+                        Guid.CreateVersion7(),
+                        target,
+                        reason,
+                        time,
+                        cancellationToken
+                    );
+                    invocation.Output.Show(stopped, _ => Print(invocation.Output, stopped));
                     return ExitCode.Ok;
                 }
                 catch (ArgumentException error)
@@ -106,7 +112,7 @@ internal static class StopCommands
     private static string Covered(FleetStop stop) =>
         stop.RunId is { } run && stop.Covers.StartsWith("tree:", StringComparison.Ordinal) ? $"tree:{run}" : stop.Covers;
 
-    private static void Tell(Output output, StopInForce stopped)
+    private static void Print(Output output, StopInForce stopped)
     {
         var until = stopped.Stop.EndsAt is { } end ? $" It ends at {Output.When(end)}." : "";
         output.Line(
@@ -154,11 +160,8 @@ internal static class StopCommands
                     throw new CommandFailure(ExitCode.Usage, $"Several stop ids match {given}. Give more digits.");
                 foreach (var stop in stops)
                 {
-                    if (await admin.Stops.ResumeAsync(stop.Id, LocalUser.Name, cancellationToken))
-                    {
-                        await admin.TellAsync("stop.end", stop.Covers, reason: null, $"stop {stop.Id}", cancellationToken);
+                    if (await admin.StopService.EndAsync(AdminClient.User, stop, cancellationToken))
                         ended.Add(stop);
-                    }
                 }
                 if (ended.Count == 0 && given != "all")
                     throw new CommandFailure(ExitCode.NotFound, $"There is no active stop {given}.");

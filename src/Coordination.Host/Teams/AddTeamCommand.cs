@@ -86,6 +86,24 @@ internal sealed class AddTeamCommand
         TeamChecks.RequireValid(team, known);
         await TeamChecks.RequireCurrentSchemaAsync(invocation, cancellationToken);
 
+        var entry = new AuditEntry(AdminClient.User, AuditKind.TeamPut, team.Name, null, "done", Detail: TeamOutput.Describe(team));
+        return await admin.AuditTrail.ChangeInStepsAsync(
+            entry,
+            steps => PutAsync(invocation, admin, change, isFirst: known.Count == 0, steps, cancellationToken),
+            cancellationToken
+        );
+    }
+
+    private async Task<int> PutAsync(
+        Invocation invocation,
+        AdminClient admin,
+        TeamChange change,
+        bool isFirst,
+        AuditedSteps steps,
+        CancellationToken cancellationToken
+    )
+    {
+        var (target, before, team) = (TeamTarget.Of(invocation), change.Before, change.After);
         using var broker = await TeamBroker.OpenAsync(invocation, target, team.Login, cancellationToken);
         var role = await admin.Teams.RoleAsync(team.Login, cancellationToken);
         var secrets = Secrets(invocation, change, role, broker);
@@ -100,6 +118,7 @@ internal sealed class AddTeamCommand
         if (!invocation.Arguments.GetValue(anyway))
             await RequireNoOpenWorkAsync(admin, change, cancellationToken);
 
+        await steps.StartAsync();
         // At no point does the broker allow more than the stored team, and after a failure the same command continues.
         await broker.WithdrawAsync(change, cancellationToken);
         await TeamChecks.ExplainAsync(
@@ -107,8 +126,7 @@ internal sealed class AddTeamCommand
         );
         if (change.Shrinks || (before is null && role.Exists))
             await admin.Teams.EndSessionsAsync(team.Login, everywhere: false, cancellationToken);
-        await admin.TellAsync("team.put", team.Name, null, TeamOutput.Describe(team), cancellationToken);
-        if (known.Count == 0)
+        if (isFirst)
             invocation.Output.Note(TeamOutput.RowSecurityNotice);
         await broker.GrantAsync(change, secrets.Broker, cancellationToken);
 

@@ -33,6 +33,24 @@ internal static class RemoveTeamCommand
         var target = TeamTarget.Of(invocation);
         await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
         var team = await TeamChecks.FindAsync(admin, name, cancellationToken);
+        var entry = new AuditEntry(AdminClient.User, AuditKind.TeamRemove, team.Name, null, "done");
+        return await admin.AuditTrail.ChangeInStepsAsync(
+            entry,
+            steps => RemoveAsync(invocation, admin, target, team, anyway, steps, cancellationToken),
+            cancellationToken
+        );
+    }
+
+    private static async Task<int> RemoveAsync(
+        Invocation invocation,
+        AdminClient admin,
+        TeamTarget target,
+        Team team,
+        bool anyway,
+        AuditedSteps steps,
+        CancellationToken cancellationToken
+    )
+    {
         using var broker = await TeamBroker.OpenAsync(invocation, target, team.Login, cancellationToken);
         var role = await admin.Teams.RoleAsync(team.Login, cancellationToken);
         var dropsRole = role is { Exists: true, IsShared: false };
@@ -50,6 +68,7 @@ internal static class RemoveTeamCommand
             );
         }
 
+        await steps.StartAsync();
         // The sessions end first, which releases their locks. The team's row goes last, so that the command can be repeated after a failure.
         if (dropsRole)
             await admin.Teams.RunAsync(TeamRole.DisableLogin(team.Login), cancellationToken);
@@ -57,7 +76,7 @@ internal static class RemoveTeamCommand
         var open = await admin.Teams.OpenWorkAsync(team.Login, team.Types, cancellationToken);
         await broker.RemoveAsync(team, cancellationToken);
         await admin.Teams.ApplyAsync(TeamRole.Remove(team, target.Database, role), cancellationToken);
-        await admin.TellAsync("team.remove", team.Name, null, $"{open} steps open", cancellationToken);
+        steps.Detail = $"{open} steps open";
 
         Report(invocation.Output, team, open, await admin.Teams.RoleAsync(team.Login, cancellationToken), broker);
         return ExitCode.Ok;

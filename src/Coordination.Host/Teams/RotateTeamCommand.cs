@@ -28,6 +28,23 @@ internal static class RotateTeamCommand
         TeamSecrets.RequireTlsForPlainPassword(invocation, target);
         await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
         var team = await TeamChecks.FindAsync(admin, name, cancellationToken);
+        var entry = new AuditEntry(AdminClient.User, AuditKind.TeamRotate, team.Name, null, "done", Detail: "new passwords");
+        return await admin.AuditTrail.ChangeInStepsAsync(
+            entry,
+            steps => RotateAsync(invocation, admin, target, team, steps, cancellationToken),
+            cancellationToken
+        );
+    }
+
+    private static async Task<int> RotateAsync(
+        Invocation invocation,
+        AdminClient admin,
+        TeamTarget target,
+        Team team,
+        AuditedSteps steps,
+        CancellationToken cancellationToken
+    )
+    {
         var unchanged = new TeamChange(team, team);
         using var broker = await TeamBroker.OpenAsync(invocation, target, team.Login, cancellationToken);
         var role = await admin.Teams.RoleAsync(team.Login, cancellationToken);
@@ -48,6 +65,7 @@ internal static class RotateTeamCommand
         if (broker.UsesCertificate)
             secrets = secrets with { Broker = new BrokerCredential(Password: null) };
 
+        await steps.StartAsync();
         await broker.WithdrawAsync(unchanged, cancellationToken);
         // If either server refuses its new password, both keep their old ones.
         await TeamChecks.ExplainAsync(
@@ -57,7 +75,6 @@ internal static class RotateTeamCommand
                 cancellationToken
             )
         );
-        await admin.TellAsync("team.rotate", team.Name, null, "new passwords", cancellationToken);
         return TeamOutput.ShowLogin(invocation, target, team.Login, secrets, broker);
     }
 }

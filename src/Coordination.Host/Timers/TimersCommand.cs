@@ -91,7 +91,7 @@ internal static class TimersCommand
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var timer = await PendingAsync(admin, invocation.Arguments.GetValue(token)!, cancellationToken);
                 var delay = invocation.Arguments.GetValue(seconds);
-                await ActAsync(admin, OperationKind.TimerMove, timer, delay, invocation.Arguments.GetValue(note), cancellationToken);
+                await ActAsync(admin, AuditKind.TimerMove, timer, delay, invocation.Arguments.GetValue(note), cancellationToken);
                 invocation.Output.Show(
                     new { moved = timer, seconds = delay },
                     _ => invocation.Output.Line($"Timer {timer} is due in {delay} s.")
@@ -118,7 +118,7 @@ internal static class TimersCommand
             {
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var timer = await PendingAsync(admin, invocation.Arguments.GetValue(token)!, cancellationToken);
-                await ActAsync(admin, OperationKind.TimerCancel, timer, null, invocation.Arguments.GetValue(note), cancellationToken);
+                await ActAsync(admin, AuditKind.TimerCancel, timer, null, invocation.Arguments.GetValue(note), cancellationToken);
                 invocation.Output.Show(new { cancelled = timer }, _ => invocation.Output.Line($"Timer {timer} is cancelled."));
                 return ExitCode.Ok;
             }

@@ -41,7 +41,7 @@ internal sealed class AccessFilter(Admission admission, AuditTrail audit) : IEnd
             : audit.WriteAsync(
                 new AuditEntry(
                     viewer,
-                    "request",
+                    AuditKind.Request,
                     $"{http.Request.Method} {http.Request.Path}"[
                         ..Math.Min(200, http.Request.Path.Value!.Length + http.Request.Method.Length + 1)
                     ],

@@ -1,5 +1,8 @@
 namespace Coordination.Monitor;
 
+/// <summary>Every kind of audit entry, in alphabetical order.</summary>
+internal sealed record AuditKindList(IReadOnlyList<string> Kinds);
+
 /// <summary>What people did.</summary>
 internal static class AuditEndpoints
 {
@@ -18,6 +21,7 @@ internal static class AuditEndpoints
                 CancellationToken cancellationToken
             ) => Answer.Of(await audit.ListAsync(new AuditFilter(actor, kind, run, outcome), after, limit, cancellationToken))
         );
+        api.MapGet("/audit/kinds", () => Answer.Of(new AuditKindList(AuditKind.All)));
         api.MapGet(
                 "/runs/{id:guid}/audit",
                 async (AuditReads audit, Guid id, string? after, int? limit, CancellationToken cancellationToken) =>

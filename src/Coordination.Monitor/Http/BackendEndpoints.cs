@@ -1,6 +1,3 @@
-using Coordination.Client;
-using Coordination.Persistence;
-
 namespace Coordination.Monitor;
 
 /// <summary>A request to close a backend's breakers and forget its learned limit and pause, for all teams.</summary>
@@ -24,23 +21,14 @@ internal static class BackendEndpoints
         api.MapPost("/backends/reset", ResetAsync).Accepts<BackendResetRequest>("application/json").Requires(MonitorRole.Operator);
     }
 
-    private static async Task<Answer<BackendReset>> ResetAsync(
-        HttpContext context,
-        BackendAdmin backends,
-        IUnitOfWorkFactory units,
-        AuditTrail audit,
-        CancellationToken ct
-    )
+    private static async Task<Answer<BackendReset>> ResetAsync(HttpContext context, BackendService backends, CancellationToken ct)
     {
         var request = await JsonBody.ReadAsync<BackendResetRequest>(context.Request, ct);
         var reason = NamedRequest.Reason(request.Reason);
         if (PlainText.Fault(request.Name) is { } fault)
             throw NamedRequest.Bad("name", fault);
-        await using var work = units.Create(alone: true);
-        if (!await backends.ResetAsync(work, request.Name, ct))
+        if (!await backends.ResetAsync(Admission.Of(context), request.Name, reason, ct))
             throw Refusal.NotFound("No backend of this name has a state to reset");
-        work.Execute(audit.Line(new AuditEntry(Admission.Of(context), "backend.reset", request.Name, null, "done", reason)));
-        await work.CommitAsync(ct);
         return Answer.Of(new BackendReset(request.Name));
     }
 }

@@ -41,7 +41,10 @@ internal static class CompareEndpoints
         var (left, right) = (await page.FileAsync(a, stop), await page.FileAsync(b, stop));
         // Written first: nothing is shown that is not recorded.
         foreach (var run in new[] { left.Run.RunId, right.Run.RunId }.Distinct())
-            await audit.WriteAsync(new AuditEntry(Admission.Of(context), "payload.read", $"comparison of run {run}", run, "done"), stop);
+            await audit.WriteAsync(
+                new AuditEntry(Admission.Of(context), AuditKind.PayloadRead, $"comparison of run {run}", run, "done"),
+                stop
+            );
         return Answer.Of(await reads.CompareAsync(left, right, withValues: true, ignored, stop));
     }
 

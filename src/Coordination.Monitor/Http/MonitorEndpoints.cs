@@ -41,6 +41,7 @@ public static class MonitorEndpoints
         api.MapLetter();
         api.MapAgent();
         api.MapBackend();
+        api.MapAdmission();
         api.MapRegistry();
         api.MapLock();
         api.MapSchedules();

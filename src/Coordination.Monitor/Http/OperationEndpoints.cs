@@ -50,7 +50,7 @@ internal static class OperationEndpoints
                         await audit.WriteAsync(
                             new AuditEntry(
                                 viewer,
-                                $"operation.{status}",
+                                AuditKind.OfOperationStatus(status),
                                 $"operation {id}",
                                 null,
                                 "forbidden",

@@ -76,7 +76,7 @@ internal static class RecordEndpoints
         await audit.WriteAsync(
             new AuditEntry(
                 viewer,
-                "payload.read",
+                AuditKind.PayloadRead,
                 LockService.Target("record", tenant, name),
                 null,
                 "done",
@@ -97,7 +97,7 @@ internal static class RecordEndpoints
             await audit.WriteAsync(
                 new AuditEntry(
                     viewer,
-                    LockService.Put,
+                    AuditKind.RecordPut,
                     LockService.Target("record", tenant, name),
                     null,
                     "forbidden",

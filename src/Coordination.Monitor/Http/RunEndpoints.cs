@@ -279,7 +279,7 @@ internal static class RunEndpoints
         var file = (await page.FileAsync(id, stop)).AsOf(at);
         // Written first: nothing is shown that is not recorded.
         await audit.WriteAsync(
-            new AuditEntry(Admission.Of(context), "payload.read", $"run {file.Run.RunId}", file.Run.RunId, "done"),
+            new AuditEntry(Admission.Of(context), AuditKind.PayloadRead, $"run {file.Run.RunId}", file.Run.RunId, "done"),
             stop
         );
         return Answer.Of(await page.PayloadsAsync(file, stop));
@@ -302,7 +302,7 @@ internal static class RunEndpoints
         var file = StepOf((await page.FileAsync(id, stop)).AsOf(at), step);
         // Written first: nothing is shown that is not recorded.
         await audit.WriteAsync(
-            new AuditEntry(Admission.Of(context), "payload.read", $"step {step} of run {file.Run.RunId}", file.Run.RunId, "done"),
+            new AuditEntry(Admission.Of(context), AuditKind.PayloadRead, $"step {step} of run {file.Run.RunId}", file.Run.RunId, "done"),
             stop
         );
         var bodies = await page.BodiesAsync(file.Run.RunId, stop);
@@ -332,7 +332,10 @@ internal static class RunEndpoints
         Payloads? payloads = null;
         if (viewer.Is(MonitorRole.PayloadReader))
         {
-            await audit.WriteAsync(new AuditEntry(viewer, "payload.read", $"export of run {file.Run.RunId}", file.Run.RunId, "done"), stop);
+            await audit.WriteAsync(
+                new AuditEntry(viewer, AuditKind.PayloadRead, $"export of run {file.Run.RunId}", file.Run.RunId, "done"),
+                stop
+            );
             payloads = await page.PayloadsAsync(file, stop);
         }
         var journal = new List<JournalRow>();

@@ -40,7 +40,7 @@ internal static class RunFeedEndpoint
             connections.Join(LiveTopics.Parse(null), after: null, options.LiveConnections, $"{viewer.Name} {viewer.From}")
                 ?? throw LiveEndpoints.TooManyListeners(options)
         );
-        await audit.WriteAsync(new AuditEntry(viewer, "payload.read", $"live text of run {id}", id, "done"), stop);
+        await audit.WriteAsync(new AuditEntry(viewer, AuditKind.PayloadRead, $"live text of run {id}", id, "done"), stop);
         return new FeedStream(cancellationToken => runs.WatchAsync(id, after, cancellationToken));
     }
 }

@@ -39,7 +39,7 @@ internal static class StopEndpoints
         api.MapPost("/stops/{id:guid}/end", EndAsync).Requires(MonitorRole.Operator);
     }
 
-    private static async Task<Answer<StopInForce>> SetAsync(HttpContext context, StopClient stops, AuditTrail audit)
+    private static async Task<Answer<StopInForce>> SetAsync(HttpContext context, StopService stops)
     {
         var request = await JsonBody.ReadAsync<StopRequest>(context.Request, context.RequestAborted);
         if (PlainText.Fault(request.Note) is { } fault)
@@ -49,11 +49,8 @@ internal static class StopEndpoints
         try
         {
             var length = request.Seconds is { } seconds ? TimeSpan.FromSeconds(Math.Clamp(seconds, 0, int.MaxValue)) : (TimeSpan?)null;
-            // Whoever leaves meanwhile has stopped the work all the same, and the audit says so.
-            var (stopped, isNew) = await stops.StopAsync(id, Target(request), viewer.Name, request.Note, length, CancellationToken.None);
-            if (isNew)
-                await TellAsync(audit, viewer, "stop.set", stopped.Stop, request.Note);
-            return Answer.Of(stopped);
+            // The stop must not depend on the client's connection.
+            return Answer.Of(await stops.SetAsync(viewer, id, Target(request), request.Note, length, CancellationToken.None));
         }
         catch (StopIdTakenException)
         {
@@ -78,16 +75,15 @@ internal static class StopEndpoints
         }
     }
 
-    private static async Task<Answer<FleetStop>> EndAsync(Guid id, HttpContext context, StopClient stops, AuditTrail audit)
+    private static async Task<Answer<FleetStop>> EndAsync(Guid id, HttpContext context, StopClient stops, StopService service)
     {
-        var viewer = Admission.Of(context);
-        if (!(await stops.ListAsync(ended: true, context.RequestAborted)).Any(stop => stop.Id == id))
-            throw Refusal.NotFound($"There is no stop {id}");
-        if (!await stops.ResumeAsync(id, viewer.Name, CancellationToken.None))
+        var stop = await FindAsync() ?? throw Refusal.NotFound($"There is no stop {id}");
+        if (!await service.EndAsync(Admission.Of(context), stop, CancellationToken.None))
             throw Refusal.Of(HttpStatusCode.Conflict, "REFUSED", "The stop has already ended");
-        var ended = (await stops.ListAsync(ended: true, CancellationToken.None)).First(stop => stop.Id == id);
-        await TellAsync(audit, viewer, "stop.end", ended, reason: null);
-        return Answer.Of(ended);
+        return Answer.Of((await FindAsync())!);
+
+        async Task<FleetStop?> FindAsync() =>
+            (await stops.ListAsync(ended: true, context.RequestAborted)).FirstOrDefault(one => one.Id == id);
     }
 
     private static StopTarget Target(StopRequest request)
@@ -122,7 +118,4 @@ internal static class StopEndpoints
 
     private static Refusal Bad(string member, string message) =>
         Refusal.BadRequest("The stop request is invalid", new BodyProblem("BAD_STOP", member, message));
-
-    private static Task TellAsync(AuditTrail audit, Viewer viewer, string kind, FleetStop stop, string? reason) =>
-        audit.WriteAsync(new AuditEntry(viewer, kind, stop.Covers, null, "done", reason, $"stop {stop.Id}"), CancellationToken.None);
 }

@@ -16,7 +16,7 @@ internal static class CommandLines
         var reason = request.Reason is { Length: > 0 } why ? why : null;
         if (request.Select is { } select)
         {
-            return request.Kind == OperationKind.LetterRetry && select.Group is null
+            return request.Kind == AuditKind.DeadLetterRetry && select.Group is null
                 ? PrintedCommand
                     .Of("dead-letters retry")
                     .Option("reason", select.Reason)
@@ -29,34 +29,32 @@ internal static class CommandLines
         var target = targets[0];
         return request.Kind switch
         {
-            OperationKind.RunCancel when targets.Count == 1 => PrintedCommand
+            AuditKind.RunCancel when targets.Count == 1 => PrintedCommand
                 .Of("runs cancel", target.Run)
                 .Option("note", reason)
                 .Flag("force", given.Force is true),
-            OperationKind.RunAgain when targets.Count == 1 => Again(target, given)
-                .Option("note", reason)
-                .Flag("force", given.Force is true),
-            OperationKind.RunUndo => PrintedCommand.Of("runs undo", target.Run).Option("by-hand", given.ByHand).Option("note", reason),
-            OperationKind.EffectRelease => PrintedCommand.Of("effects release", target.Run, target.Effect).Option("note", reason),
-            OperationKind.RunAnswer => PrintedCommand.Of("runs answer", target.Run, target.Step, target.Question, Json(given.Answer)),
-            OperationKind.EffectResolve => PrintedCommand
+            AuditKind.RunAgain when targets.Count == 1 => Again(target, given).Option("note", reason).Flag("force", given.Force is true),
+            AuditKind.RunUndo => PrintedCommand.Of("runs undo", target.Run).Option("by-hand", given.ByHand).Option("note", reason),
+            AuditKind.EffectRelease => PrintedCommand.Of("effects release", target.Run, target.Effect).Option("note", reason),
+            AuditKind.RunAnswer => PrintedCommand.Of("runs answer", target.Run, target.Step, target.Question, Json(given.Answer)),
+            AuditKind.EffectResolve => PrintedCommand
                 .Of("effects resolve", target.Run, target.Effect, given.Verdict)
                 .Option("result", Json(given.Result))
                 .Option("note", reason),
-            OperationKind.BallotAnswer => PrintedCommand
+            AuditKind.BallotAnswer => PrintedCommand
                 .Of("ballots answer", target.Ballot, given.Option.ValueKind == JsonValueKind.String ? given.Option.GetString() : "none")
                 .Option("note", reason),
-            OperationKind.BallotReport => PrintedCommand.Of("ballots report", target.Ballot, given.Right),
-            OperationKind.TimerCancel when targets.Count == 1 => PrintedCommand.Of("timers cancel", target.Timer),
-            OperationKind.TimerMove => PrintedCommand.Of("timers move", target.Timer, given.DelaySeconds),
-            OperationKind.LetterRetry => Letters("dead-letters retry", targets),
-            OperationKind.LetterEdit => PrintedCommand.Of("dead-letters edit", target.Letter).Option("body", "FILE"),
-            OperationKind.LetterDiscard => Letters("dead-letters discard", targets)?.Option("because", reason),
-            OperationKind.BudgetRaise => PrintedCommand
+            AuditKind.BallotReport => PrintedCommand.Of("ballots report", target.Ballot, given.Right),
+            AuditKind.TimerCancel when targets.Count == 1 => PrintedCommand.Of("timers cancel", target.Timer),
+            AuditKind.TimerMove => PrintedCommand.Of("timers move", target.Timer, given.DelaySeconds),
+            AuditKind.DeadLetterRetry => Letters("dead-letters retry", targets),
+            AuditKind.DeadLetterEdit => PrintedCommand.Of("dead-letters edit", target.Letter).Option("body", "FILE"),
+            AuditKind.DeadLetterDiscard => Letters("dead-letters discard", targets)?.Option("because", reason),
+            AuditKind.BudgetRaise => PrintedCommand
                 .Of("budgets raise", target.Budget)
                 .Option("usd", given.Usd)
                 .Option("tokens", given.Tokens),
-            OperationKind.RunErase when targets.Count == 1 => PrintedCommand
+            AuditKind.RunErase when targets.Count == 1 => PrintedCommand
                 .Of("runs erase", target.Run ?? target.Ballot)
                 .Flag("detached", given.Detached is true)
                 .Flag("records", given.Records is true)

@@ -42,7 +42,7 @@ internal abstract class DeadLetterAction(DeadLetters letters) : OperatorAction
 /// <summary>Sends a parked message again.</summary>
 internal sealed class RetryDeadLetterAction(DeadLetters letters) : DeadLetterAction(letters)
 {
-    public override string Kind => OperationKind.LetterRetry;
+    public override string Kind => AuditKind.DeadLetterRetry;
 
     protected override string Will(DeadLetter letter, OperationRequest request) =>
         $"resend it to {letter.Endpoint} with its original message id, so committed work is not repeated";
@@ -64,7 +64,7 @@ internal sealed class RetryDeadLetterAction(DeadLetters letters) : DeadLetterAct
 /// <summary>Gives a parked message up.</summary>
 internal sealed class DiscardDeadLetterAction(DeadLetters letters) : DeadLetterAction(letters)
 {
-    public override string Kind => OperationKind.LetterDiscard;
+    public override string Kind => AuditKind.DeadLetterDiscard;
 
     protected override string Will(DeadLetter letter, OperationRequest request) =>
         "discard it permanently; it is retained for 30 days with the reason";
@@ -87,7 +87,7 @@ internal sealed class EditDeadLetterAction(DeadLetters letters) : DeadLetterActi
 {
     private static readonly string Vote = ContractCatalog.For<CastVote>().Name + ".";
 
-    public override string Kind => OperationKind.LetterEdit;
+    public override string Kind => AuditKind.DeadLetterEdit;
 
     protected override string Will(DeadLetter letter, OperationRequest request) =>
         request.Parameters.Retry is true

@@ -85,11 +85,11 @@ internal static class OperationCheck
                 yield return Fault("select", $"A filter can have at most {MostQuery} characters.");
             if (!kind.ForMany)
                 yield return Fault("select", $"{kind.Name} takes exactly one target.");
-            else if (kind.Name == OperationKind.TimerCancel)
+            else if (kind.Name == AuditKind.TimerCancel)
                 yield return Fault("select", "Timers cannot be selected by a filter. List them in targets.");
             else if (select.Budget is not null)
             {
-                if (kind.Name != OperationKind.RunCancel || select is not { Query: null, Group: null, Reason: null, Type: null, Run: null })
+                if (kind.Name != AuditKind.RunCancel || select is not { Query: null, Group: null, Reason: null, Type: null, Run: null })
                     yield return Fault("select.budget", "Only run.cancel can select by budget, and not together with another filter.");
             }
             else if (select.IsOfLetters == kind.IsOfRuns)
@@ -116,7 +116,7 @@ internal static class OperationCheck
         for (var i = 0; i < Math.Min(targets.Count, MostTargets); i++)
         {
             var given = Members(targets[i]);
-            if (kind.Name == OperationKind.RunErase && given is ["ballot"])
+            if (kind.Name == AuditKind.RunErase && given is ["ballot"])
                 continue;
             if (TooMuch(targets[i], given, kind) is { } fault)
             {
@@ -153,7 +153,7 @@ internal static class OperationCheck
         }
         return
             given.FirstOrDefault(name =>
-                !kind.Target.Contains(name) && !(kind.Name == OperationKind.EffectResolve && name is "step" or "question")
+                !kind.Target.Contains(name) && !(kind.Name == AuditKind.EffectResolve && name is "step" or "question")
             )
                 is { } other
             ? $"{kind.Name} takes no {other}."
@@ -188,40 +188,40 @@ internal static class OperationCheck
             yield return Fault($"parameters.{name}", $"{kind.Name} takes no {name}.");
         switch (kind.Name)
         {
-            case OperationKind.RunAgain when given is { FromStep: null, Outputs: not null }:
+            case AuditKind.RunAgain when given is { FromStep: null, Outputs: not null }:
                 yield return Fault("parameters.outputs", "Corrected outputs need a step to start from.");
                 break;
-            case OperationKind.RunAgain when given.FromStep is not null && request.Targets is not { Count: 1 }:
+            case AuditKind.RunAgain when given.FromStep is not null && request.Targets is not { Count: 1 }:
                 yield return Fault("parameters.fromStep", "Only one run at a time can be run again from a step.");
                 break;
-            case OperationKind.RunAgain when given.FromStep is not null && RunFromStep.Fault(given) is { } invalid:
+            case AuditKind.RunAgain when given.FromStep is not null && RunFromStep.Fault(given) is { } invalid:
                 yield return Fault("parameters", invalid);
                 break;
-            case OperationKind.RunAnswer when given.Answer.ValueKind == JsonValueKind.Undefined:
+            case AuditKind.RunAnswer when given.Answer.ValueKind == JsonValueKind.Undefined:
                 yield return Fault("parameters.answer", "run.answer needs an answer, JSON of any kind.");
                 break;
-            case OperationKind.EffectResolve when given.Verdict is not ("happened" or "did-not-happen" or "compensate"):
+            case AuditKind.EffectResolve when given.Verdict is not ("happened" or "did-not-happen" or "compensate"):
                 yield return Fault("parameters.verdict", "The verdict must be happened, did-not-happen or compensate.");
                 break;
-            case OperationKind.EffectResolve when given.Result.ValueKind != JsonValueKind.Undefined && given.Verdict != "happened":
+            case AuditKind.EffectResolve when given.Result.ValueKind != JsonValueKind.Undefined && given.Verdict != "happened":
                 yield return Fault("parameters.result", "A result is only valid with the verdict happened.");
                 break;
-            case OperationKind.BallotAnswer when given.Option.ValueKind is not (JsonValueKind.String or JsonValueKind.Null):
+            case AuditKind.BallotAnswer when given.Option.ValueKind is not (JsonValueKind.String or JsonValueKind.Null):
                 yield return Fault("parameters.option", "ballot.answer needs an option: one of the ballot's, or null for none of them.");
                 break;
-            case OperationKind.BallotReport when given.Right is null:
+            case AuditKind.BallotReport when given.Right is null:
                 yield return Fault("parameters.right", "ballot.report needs the option that was right.");
                 break;
-            case OperationKind.TimerMove when given.DelaySeconds is null or < 0 or > 30 * 86_400:
+            case AuditKind.TimerMove when given.DelaySeconds is null or < 0 or > 30 * 86_400:
                 yield return Fault("parameters.delaySeconds", "delaySeconds must be from 0 to 2,592,000 (30 days).");
                 break;
-            case OperationKind.LetterEdit when given.Body is null:
+            case AuditKind.DeadLetterEdit when given.Body is null:
                 yield return Fault("parameters.body", "dead-letter.edit needs the new body.");
                 break;
-            case OperationKind.LetterEdit when given.Body.Length > MostBody:
+            case AuditKind.DeadLetterEdit when given.Body.Length > MostBody:
                 yield return Fault("parameters.body", $"The body has {given.Body.Length} characters; the limit is {MostBody}.");
                 break;
-            case OperationKind.BudgetRaise when AmountFault(given.Usd, given.Tokens) is { } fault:
+            case AuditKind.BudgetRaise when AmountFault(given.Usd, given.Tokens) is { } fault:
                 yield return fault;
                 break;
         }

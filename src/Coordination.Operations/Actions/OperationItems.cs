@@ -105,10 +105,10 @@ internal sealed class OperationItems(IUnitOfWorkFactory units, OperationStore st
             detail = await action.DoAsync(work, look with { OperationId = held.Id }, request, viewer, cancellationToken);
         foreach (var statement in store.Settle(held.Id, item.Position, status, detail, held.Owner))
             work.Execute(statement);
-        work.Execute(audit.Line(Line(look, request, viewer, status == "skipped" ? "refused" : status, detail, held.Id)));
+        var entry = Line(look, request, viewer, status == "skipped" ? "refused" : status, detail, held.Id);
         try
         {
-            await work.CommitAsync(CancellationToken.None);
+            await audit.CommitAsync(work, entry, CancellationToken.None);
             return status;
         }
         catch (GuardFailedException stopped) when (stopped.Guard == OperationStore.NotRunning)

@@ -18,55 +18,51 @@ internal sealed record OperationKind(
     IReadOnlyList<string> Parameters
 )
 {
-    public const string RunCancel = "run.cancel";
-    public const string RunUndo = "run.undo";
-    public const string RunAgain = "run.again";
-    public const string RunAnswer = "run.answer";
-    public const string EffectResolve = "effect.resolve";
-    public const string EffectRelease = "effect.release";
-    public const string BallotAnswer = "ballot.answer";
-    public const string BallotReport = "ballot.report";
-    public const string BallotCancel = "ballot.cancel";
-    public const string TimerMove = "timer.move";
-    public const string TimerCancel = "timer.cancel";
-    public const string LetterRetry = "dead-letter.retry";
-    public const string LetterEdit = "dead-letter.edit";
-    public const string LetterDiscard = "dead-letter.discard";
-    public const string BudgetRaise = "budget.raise";
-    public const string RunErase = "run.erase";
-    public const string RecordErase = "record.erase";
-
     public static IReadOnlyList<OperationKind> All { get; } =
     [
-        new(RunCancel, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["run"], ["force", "perSecond"]),
-        new(RunUndo, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["run"], ["byHand"]),
-        new(RunAgain, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["run"], ["force", "perSecond", "fromStep", "outputs"]),
-        new(RunAnswer, [MonitorRole.Approver], NeedsReason: false, ForMany: false, ["run", "step", "question"], ["answer"]),
-        new(EffectResolve, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["run", "effect"], ["verdict", "result"]),
-        new(EffectRelease, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["run", "effect"], []),
-        new(BallotAnswer, [MonitorRole.Approver], NeedsReason: false, ForMany: false, ["ballot"], ["option"]),
-        new(BallotReport, [MonitorRole.Operator], NeedsReason: false, ForMany: false, ["ballot"], ["right"]),
-        new(BallotCancel, [MonitorRole.Admin], NeedsReason: true, ForMany: false, ["ballot"], []),
-        new(TimerMove, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["timer"], ["delaySeconds"]),
-        new(TimerCancel, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["timer"], ["perSecond"]),
-        new(LetterRetry, [MonitorRole.Operator], NeedsReason: false, ForMany: true, ["letter"], ["perSecond"]),
+        new(AuditKind.RunCancel, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["run"], ["force", "perSecond"]),
+        new(AuditKind.RunUndo, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["run"], ["byHand"]),
+        new(
+            AuditKind.RunAgain,
+            [MonitorRole.Operator],
+            NeedsReason: true,
+            ForMany: true,
+            ["run"],
+            ["force", "perSecond", "fromStep", "outputs"]
+        ),
+        new(AuditKind.RunAnswer, [MonitorRole.Approver], NeedsReason: false, ForMany: false, ["run", "step", "question"], ["answer"]),
+        new(AuditKind.EffectResolve, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["run", "effect"], ["verdict", "result"]),
+        new(AuditKind.EffectRelease, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["run", "effect"], []),
+        new(AuditKind.BallotAnswer, [MonitorRole.Approver], NeedsReason: false, ForMany: false, ["ballot"], ["option"]),
+        new(AuditKind.BallotReport, [MonitorRole.Operator], NeedsReason: false, ForMany: false, ["ballot"], ["right"]),
+        new(AuditKind.BallotCancel, [MonitorRole.Admin], NeedsReason: true, ForMany: false, ["ballot"], []),
+        new(AuditKind.TimerMove, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["timer"], ["delaySeconds"]),
+        new(AuditKind.TimerCancel, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["timer"], ["perSecond"]),
+        new(AuditKind.DeadLetterRetry, [MonitorRole.Operator], NeedsReason: false, ForMany: true, ["letter"], ["perSecond"]),
         // Whoever writes a body sees it.
         new(
-            LetterEdit,
+            AuditKind.DeadLetterEdit,
             [MonitorRole.Operator, MonitorRole.PayloadReader],
             NeedsReason: true,
             ForMany: false,
             ["letter"],
             ["body", "retry"]
         ),
-        new(LetterDiscard, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["letter"], ["perSecond"]),
-        new(BudgetRaise, [MonitorRole.Approver], NeedsReason: false, ForMany: false, ["budget"], ["usd", "tokens"]),
-        new(RunErase, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["run"], ["detached", "records", "force", "perSecond"]),
-        new(RecordErase, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["record", "tenant"], []),
+        new(AuditKind.DeadLetterDiscard, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["letter"], ["perSecond"]),
+        new(AuditKind.BudgetRaise, [MonitorRole.Approver], NeedsReason: false, ForMany: false, ["budget"], ["usd", "tokens"]),
+        new(
+            AuditKind.RunErase,
+            [MonitorRole.Operator],
+            NeedsReason: true,
+            ForMany: true,
+            ["run"],
+            ["detached", "records", "force", "perSecond"]
+        ),
+        new(AuditKind.RecordErase, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["record", "tenant"], []),
     ];
 
     /// <summary>Whether a filter of the run list chooses its targets, and not one of dead letters.</summary>
-    public bool IsOfRuns => Name is RunCancel or RunAgain or RunErase;
+    public bool IsOfRuns => Name is AuditKind.RunCancel or AuditKind.RunAgain or AuditKind.RunErase;
 
     public static OperationKind? Find(string name) => All.FirstOrDefault(kind => kind.Name == name);
 

@@ -32,8 +32,8 @@ internal sealed partial class OperationRunner(
         request.Parameters.PerSecond
         ?? request.Kind switch
         {
-            OperationKind.LetterRetry or OperationKind.RunAgain => 10,
-            OperationKind.RunCancel => 50,
+            AuditKind.DeadLetterRetry or AuditKind.RunAgain => 10,
+            AuditKind.RunCancel => 50,
             _ => 500,
         };
 
@@ -87,8 +87,11 @@ internal sealed partial class OperationRunner(
         };
         await using var unit = units.Create(alone: true);
         unit.Execute(store.SetStatus(id, status, from));
-        unit.Execute(audit.Line(new AuditEntry(viewer, $"operation.{status}", $"operation {id}", null, "done") { OperationId = id }));
-        await unit.CommitAsync(cancellationToken);
+        await audit.CommitAsync(
+            unit,
+            new AuditEntry(viewer, AuditKind.OfOperationStatus(status), $"operation {id}", null, "done") { OperationId = id },
+            cancellationToken
+        );
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -100,7 +103,7 @@ internal sealed partial class OperationRunner(
                 foreach (var operation in await store.OrphansAsync(stoppingToken))
                 {
                     // A command that was interrupted: whoever started it may have meant to stop it. A confirmed erasure must finish.
-                    if (operation.Via == "cli" && operation.Kind != OperationKind.RunErase)
+                    if (operation.Via == "cli" && operation.Kind != AuditKind.RunErase)
                         await units.ExecuteAsync(store.SetStatus(operation.Id, "suspended", "running"), stoppingToken);
                     else if (mine.Count < MostAtOnce && !mine.ContainsKey(operation.Id))
                         Carry(operation.Id, stoppingToken);

@@ -25,7 +25,7 @@ internal sealed class OperationSelection(Reads reads, RunListReads runs, GroupRe
         request.Select is not { } select ? request.Targets!
         : select.Budget is { } budget ? await HeldAsync(budget, asOf, cancellationToken)
         : select.IsOfLetters ? await LettersAsync(select, asOf, cancellationToken)
-        : await RunsAsync(select.Query!, request.Kind == OperationKind.RunAgain, tenants, asOf, cancellationToken);
+        : await RunsAsync(select.Query!, request.Kind == AuditKind.RunAgain, tenants, asOf, cancellationToken);
 
     private async Task<IReadOnlyList<OperationTarget>> HeldAsync(string budget, DateTimeOffset asOf, CancellationToken cancellationToken)
     {

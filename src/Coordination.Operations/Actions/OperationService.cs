@@ -138,17 +138,13 @@ internal sealed class OperationService(
             work.Execute(store.Insert(id, request, Hash(request), viewer, "running", targets.Count, owner));
             foreach (var insert in OperationStore.InsertItems(id, targets, "waiting", detail: null))
                 work.Execute(insert);
-            work.Execute(
-                audit.Line(
-                    new AuditEntry(viewer, request.Kind, $"{targets.Count} targets", null, "done", request.Reason, "begun")
-                    {
-                        OperationId = id,
-                    }
-                )
-            );
+            var entry = new AuditEntry(viewer, request.Kind, $"{targets.Count} targets", null, "done", request.Reason, "begun")
+            {
+                OperationId = id,
+            };
             try
             {
-                await work.CommitAsync(cancellationToken);
+                await audit.CommitAsync(work, entry, cancellationToken);
             }
             catch (GuardFailedException taken) when (taken.Guard == OperationStore.Taken)
             {
@@ -175,7 +171,7 @@ internal sealed class OperationService(
         var look = await action.LookAsync(target, request, viewer, cancellationToken);
         if (look.Refusal is null && look.Problems.Count > 0)
             throw Refusal.BadRequest(
-                request.Kind == OperationKind.LetterEdit
+                request.Kind == AuditKind.DeadLetterEdit
                     ? "The new body does not match its contract"
                     : "The answer does not match the question's schema",
                 look.Problems
@@ -205,8 +201,7 @@ internal sealed class OperationService(
             var done = await action.DoAsync(work, look with { OperationId = id }, request, viewer, cancellationToken);
             foreach (var insert in OperationStore.InsertItems(id, [target], "done", done))
                 work.Execute(insert);
-            work.Execute(audit.Line(OperationItems.Line(look, request, viewer, "done", done, id)));
-            await work.CommitAsync(CancellationToken.None);
+            await audit.CommitAsync(work, OperationItems.Line(look, request, viewer, "done", done, id), CancellationToken.None);
             return null;
         }
         catch (GuardFailedException taken) when (taken.Guard == OperationStore.Taken)
@@ -238,10 +233,9 @@ internal sealed class OperationService(
         work.Execute(store.Insert(id, request, Hash(request), viewer, "failed", total: 1, owner: null));
         foreach (var insert in OperationStore.InsertItems(id, [target], "failed", why))
             work.Execute(insert);
-        work.Execute(audit.Line(OperationItems.Line(look, request, viewer, "refused", why, id)));
         try
         {
-            await work.CommitAsync(cancellationToken);
+            await audit.CommitAsync(work, OperationItems.Line(look, request, viewer, "refused", why, id), cancellationToken);
         }
         catch (GuardFailedException taken) when (taken.Guard == OperationStore.Taken)
         {
@@ -339,7 +333,7 @@ internal sealed class OperationService(
                 await audit.WriteAsync(
                     new AuditEntry(
                         viewer,
-                        "payload.read",
+                        AuditKind.PayloadRead,
                         $"dead-letter/{target.Letter}",
                         look.RunId,
                         "done",
@@ -359,7 +353,7 @@ internal sealed class OperationService(
         return operation.ToOperation([
             .. items.Select(item => new OperationItem(
                 CommandLines.Name(item.Target),
-                operation.Kind == OperationKind.RunAgain && RunAgainAction.Begun(item.Detail) is { } begun
+                operation.Kind == AuditKind.RunAgain && RunAgainAction.Begun(item.Detail) is { } begun
                     ? $"/runs/{begun}"
                     : Href(item.Target),
                 item.Status,

@@ -17,6 +17,10 @@ internal static class OperationsRegistration
         services.TryAddSingleton<Reads>();
         services.TryAddSingleton<RunListReads>();
         services.TryAddSingleton<GroupReads>();
+        services.AddSingleton<AdmissionService>();
+        services.AddSingleton<BackendService>();
+        services.AddSingleton<BudgetService>();
+        services.AddSingleton<StopService>();
         services.AddSingleton<LockReads>();
         services.AddSingleton<RecordReads>();
         services.AddSingleton<LockService>();

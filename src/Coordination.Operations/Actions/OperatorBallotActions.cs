@@ -89,7 +89,7 @@ internal abstract class OperatorBallotAction(BallotClient ballots, AnswerClaims 
 /// <summary>A person's answer to a ballot the voters could not decide.</summary>
 internal sealed class AnswerBallotAction(BallotClient ballots, AnswerClaims claims) : OperatorBallotAction(ballots, claims)
 {
-    public override string Kind => OperationKind.BallotAnswer;
+    public override string Kind => AuditKind.BallotAnswer;
 
     public override async Task<string?> ConfirmAsync(OperationRequest request, Viewer viewer, CancellationToken cancellationToken)
     {
@@ -168,7 +168,7 @@ internal sealed class AnswerBallotAction(BallotClient ballots, AnswerClaims clai
 /// <summary>Says afterwards what was right.</summary>
 internal sealed class ReportBallotAction(BallotClient ballots, AnswerClaims claims) : OperatorBallotAction(ballots, claims)
 {
-    public override string Kind => OperationKind.BallotReport;
+    public override string Kind => AuditKind.BallotReport;
 
     protected override string Will(BallotInfo ballot, OperationRequest request) =>
         $"record that {request.Parameters.Right} was right; later ballots use this to weight their voters";
@@ -204,7 +204,7 @@ internal sealed class ReportBallotAction(BallotClient ballots, AnswerClaims clai
 /// <summary>Ends a ballot without a decision.</summary>
 internal sealed class CancelBallotAction(BallotClient ballots, AnswerClaims claims) : OperatorBallotAction(ballots, claims)
 {
-    public override string Kind => OperationKind.BallotCancel;
+    public override string Kind => AuditKind.BallotCancel;
 
     protected override string Will(BallotInfo ballot, OperationRequest request) => "end it without approving any option";
 

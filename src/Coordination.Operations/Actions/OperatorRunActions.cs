@@ -35,7 +35,7 @@ internal sealed record TargetRun(Guid RunId, string Tenant, string Name, string 
 /// <summary>Stops a run.</summary>
 internal sealed class CancelRunAction(Reads reads, RunClient runs) : OperatorAction
 {
-    public override string Kind => OperationKind.RunCancel;
+    public override string Kind => AuditKind.RunCancel;
 
     public override async Task<TargetPreview> LookAsync(
         OperationTarget target,
@@ -79,7 +79,7 @@ internal sealed class CancelRunAction(Reads reads, RunClient runs) : OperatorAct
 /// <summary>Compensates the remaining work of a run that ended early.</summary>
 internal sealed class CompensateRunAction(Reads reads, RunClient runs) : OperatorAction
 {
-    public override string Kind => OperationKind.RunUndo;
+    public override string Kind => AuditKind.RunUndo;
 
     public override async Task<TargetPreview> LookAsync(
         OperationTarget target,
@@ -156,7 +156,7 @@ internal sealed class CompensateRunAction(Reads reads, RunClient runs) : Operato
 /// <summary>Answers a question an agent asked.</summary>
 internal sealed class AnswerRunAction(Reads reads, RunClient runs, AnswerClaims claims) : OperatorAction
 {
-    public override string Kind => OperationKind.RunAnswer;
+    public override string Kind => AuditKind.RunAnswer;
 
     public override async Task<TargetPreview> LookAsync(
         OperationTarget target,

@@ -42,7 +42,7 @@ internal abstract class OperatorTimerAction(Reads reads) : OperatorAction
 /// <summary>Removes a timer before it is due.</summary>
 internal sealed class CancelTimerAction(Reads reads) : OperatorTimerAction(reads)
 {
-    public override string Kind => OperationKind.TimerCancel;
+    public override string Kind => AuditKind.TimerCancel;
 
     protected override string Will(OperationRequest request) => "remove it; a run that waits for it may wait until its deadline";
 
@@ -64,7 +64,7 @@ internal sealed class CancelTimerAction(Reads reads) : OperatorTimerAction(reads
 /// <summary>Gives a timer another due time.</summary>
 internal sealed class MoveTimerAction(Reads reads, IOutboxRelay relay) : OperatorTimerAction(reads)
 {
-    public override string Kind => OperationKind.TimerMove;
+    public override string Kind => AuditKind.TimerMove;
 
     protected override string Will(OperationRequest request) =>
         $"make it due in {TimeSpan.FromSeconds(request.Parameters.DelaySeconds ?? 0)}";

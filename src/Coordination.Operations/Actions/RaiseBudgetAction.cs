@@ -6,7 +6,7 @@ namespace Coordination.Operations;
 /// <summary>Adds to a budget's limits, so that its held steps resume.</summary>
 internal sealed class RaiseBudgetAction(BudgetClient budgets) : OperatorAction
 {
-    public override string Kind => OperationKind.BudgetRaise;
+    public override string Kind => AuditKind.BudgetRaise;
 
     public override async Task<TargetPreview> LookAsync(
         OperationTarget target,
@@ -37,8 +37,8 @@ internal sealed class RaiseBudgetAction(BudgetClient budgets) : OperatorAction
             Refusal = OperationCheck.AmountFault(Money.Usd(raised.LimitUsd), raised.LimitTokens) is { } fault
                 ? $"The new limit would be too high. {fault.Message}"
                 : before.RaiseFault(more.Usd, more.Tokens),
-            Before = Json(new { limitUsd = found.LimitUsd, limitTokens = found.LimitTokens }),
-            After = Json(new { addedUsd = given.Usd, addedTokens = given.Tokens }),
+            Before = BudgetService.LimitsOf(before),
+            After = BudgetService.Added(given.Usd, given.Tokens),
         };
     }
 
@@ -52,11 +52,6 @@ internal sealed class RaiseBudgetAction(BudgetClient budgets) : OperatorAction
     {
         var given = request.Parameters;
         await budgets.RaiseAsync(work, (string)look.Known!, viewer.Name, given.Usd, given.Tokens, cancellationToken);
-        string?[] amounts =
-        [
-            given.Usd is { } usd ? Money.Format(usd) : null,
-            given.Tokens is { } tokens ? FormattableString.Invariant($"{tokens:N0} tokens") : null,
-        ];
-        return $"raised by {string.Join(" and ", amounts.OfType<string>())}";
+        return $"raised by {BudgetService.DescribeLimit(given.Usd, given.Tokens)}";
     }
 }

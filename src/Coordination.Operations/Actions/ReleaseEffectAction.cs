@@ -5,7 +5,7 @@ namespace Coordination.Operations;
 /// <summary>Releases the <c>OncePer</c> guard of an effect that was reversed, so that another run can make it again.</summary>
 internal sealed class ReleaseEffectAction(Reads reads) : OperatorAction
 {
-    public override string Kind => OperationKind.EffectRelease;
+    public override string Kind => AuditKind.EffectRelease;
 
     public override async Task<TargetPreview> LookAsync(
         OperationTarget target,

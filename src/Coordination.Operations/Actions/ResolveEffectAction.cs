@@ -7,7 +7,7 @@ namespace Coordination.Operations;
 /// <summary>Says what became of an effect in doubt.</summary>
 internal sealed class ResolveEffectAction(Reads reads, RunClient runs, EffectClient effects, AnswerClaims claims) : OperatorAction
 {
-    public override string Kind => OperationKind.EffectResolve;
+    public override string Kind => AuditKind.EffectResolve;
 
     public override async Task<TargetPreview> LookAsync(
         OperationTarget target,

@@ -12,7 +12,7 @@ internal sealed class RunAgainAction(Reads reads, RunClient runs) : OperatorActi
     private const string As = "as run ";
     private readonly RunFromStep fromStep = new(reads);
 
-    public override string Kind => OperationKind.RunAgain;
+    public override string Kind => AuditKind.RunAgain;
 
     /// <summary>Returns the id of the new run from an item's detail.</summary>
     public static Guid? Begun(string? detail) =>

@@ -4,10 +4,10 @@ namespace Coordination.Operations;
 
 /// <summary>One line of the audit: who did, tried or read what, why, and what came of it.</summary>
 /// <param name="Viewer">Who.</param>
-/// <param name="Kind">An operation's kind, or <c>payload.read</c>.</param>
+/// <param name="Kind">One of <see cref="AuditKind"/>.</param>
 /// <param name="Target">What it was about, in words.</param>
 /// <param name="RunId">The run it belongs to.</param>
-/// <param name="Outcome"><c>done</c>, <c>refused</c>, <c>forbidden</c> or <c>failed</c>.</param>
+/// <param name="Outcome"><c>started</c>, <c>done</c>, <c>refused</c>, <c>forbidden</c> or <c>failed</c>.</param>
 /// <param name="Reason">Why, in the person's words.</param>
 /// <param name="Detail">What came of it.</param>
 internal sealed record AuditEntry(

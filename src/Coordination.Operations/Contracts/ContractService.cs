@@ -1,4 +1,3 @@
-using System.Net;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Registry;
@@ -6,7 +5,7 @@ using Coordination.Sagas.Registry;
 namespace Coordination.Operations;
 
 /// <summary>Deprecates, retires and restores contracts, and accepts their schema changes, for an operator. Each change commits together with its audit entry.</summary>
-internal sealed class ContractService(IUnitOfWorkFactory units, ContractReads contracts, AuditTrail audit, TimeProvider time)
+internal sealed class ContractService(ContractReads contracts, AuditTrail audit, TimeProvider time)
 {
     /// <summary>Finds a contract. The agent type is needed only if several types have announced the contract.</summary>
     /// <exception cref="Refusal">There is no such contract, or more than one.</exception>
@@ -46,8 +45,6 @@ internal sealed class ContractService(IUnitOfWorkFactory units, ContractReads co
                 Successor = successor,
             }
         );
-        if (contract.State == ContractView.Retired)
-            throw Conflict($"Contract '{contract.Contract}' is retired. Restore it first.");
         var retiredFrom = Deprecations.StartOf(retiresOn);
         // A mistyped year must not reject every plan at once.
         if (retiredFrom <= time.GetUtcNow())
@@ -55,7 +52,7 @@ internal sealed class ContractService(IUnitOfWorkFactory units, ContractReads co
         return ChangeAsync(
             new(
                 viewer,
-                "contract.deprecate",
+                AuditKind.ContractDeprecate,
                 Target(contract),
                 null,
                 "done",
@@ -63,6 +60,7 @@ internal sealed class ContractService(IUnitOfWorkFactory units, ContractReads co
                 $"retires on {retiresOn ?? "no set day"}, successor {successor ?? "none"}"
             ),
             contract,
+            contract.State == ContractView.Retired ? $"Contract '{contract.Contract}' is retired. Restore it first." : null,
             work => ContractStore.Deprecate(work, contract.Key, retiredFrom, successor),
             cancellationToken
         );
@@ -81,7 +79,7 @@ internal sealed class ContractService(IUnitOfWorkFactory units, ContractReads co
         return ChangeAsync(
             new(
                 viewer,
-                "contract.retire",
+                AuditKind.ContractRetire,
                 Target(contract),
                 null,
                 "done",
@@ -89,6 +87,7 @@ internal sealed class ContractService(IUnitOfWorkFactory units, ContractReads co
                 $"successor {successor ?? contract.Successor ?? "none"}"
             ),
             contract,
+            obstacle: null,
             work => ContractStore.Retire(work, contract.Key, successor),
             cancellationToken
         );
@@ -96,14 +95,13 @@ internal sealed class ContractService(IUnitOfWorkFactory units, ContractReads co
 
     /// <exception cref="Refusal">The contract is active.</exception>
     public Task<ContractView> RestoreAsync(Viewer viewer, ContractView contract, string? reason, CancellationToken cancellationToken) =>
-        contract.State == ContractView.Active
-            ? throw Conflict($"Contract '{contract.Contract}' is neither deprecated nor retired.")
-            : ChangeAsync(
-                new(viewer, "contract.restore", Target(contract), null, "done", reason, $"it was {contract.State}"),
-                contract,
-                work => ContractStore.Restore(work, contract.Key),
-                cancellationToken
-            );
+        ChangeAsync(
+            new(viewer, AuditKind.ContractRestore, Target(contract), null, "done", reason, $"it was {contract.State}"),
+            contract,
+            contract.State == ContractView.Active ? $"Contract '{contract.Contract}' is neither deprecated nor retired." : null,
+            work => ContractStore.Restore(work, contract.Key),
+            cancellationToken
+        );
 
     /// <summary>Accepts the changed schema with this hash, so that a change which the operator has not seen stays open.</summary>
     /// <exception cref="Refusal">The contract has no such open change.</exception>
@@ -113,38 +111,38 @@ internal sealed class ContractService(IUnitOfWorkFactory units, ContractReads co
         string hash,
         string? reason,
         CancellationToken cancellationToken
-    ) =>
-        contract.Changes.FirstOrDefault(one => one.Hash == hash) is not { } change
-            ? throw Conflict($"Contract '{contract.Contract}' has no open schema change '{Text.Bounded(hash, 32)}'.")
-            : ChangeAsync(
-                new(
-                    viewer,
-                    "contract.accept",
-                    Target(contract),
-                    null,
-                    "done",
-                    reason,
-                    Text.Bounded($"{hash}: {string.Join("; ", change.Differences)}", 2_000)
-                ),
-                contract,
-                work => ContractStore.Accept(work, contract.Key, hash),
-                cancellationToken
-            );
+    )
+    {
+        var change = contract.Changes.FirstOrDefault(one => one.Hash == hash);
+        var detail = Text.Bounded($"{hash}: {string.Join("; ", change?.Differences ?? [])}", 2_000);
+        return ChangeAsync(
+            new(viewer, AuditKind.ContractAccept, Target(contract), null, "done", reason, detail),
+            contract,
+            change is null ? $"Contract '{contract.Contract}' has no open schema change '{Text.Bounded(hash, 32)}'." : null,
+            work => ContractStore.Accept(work, contract.Key, hash),
+            cancellationToken
+        );
+    }
 
     private async Task<ContractView> ChangeAsync(
         AuditEntry entry,
         ContractView contract,
+        string? obstacle,
         Action<IUnitOfWork> change,
         CancellationToken cancellationToken
     )
     {
-        await using (var work = units.Create(alone: true))
-        {
-            change(work);
-            work.Execute(audit.Line(entry));
-            await work.CommitAsync(cancellationToken);
-        }
-
+        await audit.ChangeAsync(
+            entry,
+            work =>
+            {
+                if (obstacle is not null)
+                    throw Refusal.Conflict(obstacle);
+                change(work);
+                return Task.FromResult<AuditEntry?>(entry);
+            },
+            cancellationToken
+        );
         return await FindAsync(contract.AgentType, contract.Contract, cancellationToken);
     }
 
@@ -158,6 +156,4 @@ internal sealed class ContractService(IUnitOfWorkFactory units, ContractReads co
 
     private static Refusal Invalid(string member, string message) =>
         Refusal.BadRequest("The request is invalid", new BodyProblem("BAD_REQUEST", member, message));
-
-    private static Refusal Conflict(string why) => Refusal.Of(HttpStatusCode.Conflict, "REFUSED", "Nothing was changed", why);
 }

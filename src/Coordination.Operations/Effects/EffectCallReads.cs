@@ -29,7 +29,10 @@ internal sealed class EffectCallReads(IQueries queries, IAuditTrail audit)
             cancellationToken
         );
         if (call?.Arguments is not null)
-            await audit.WriteAsync(new AuditEntry(viewer, "payload.read", $"arguments of effect {key}", runId, "done"), cancellationToken);
+            await audit.WriteAsync(
+                new AuditEntry(viewer, AuditKind.PayloadRead, $"arguments of effect {key}", runId, "done"),
+                cancellationToken
+            );
         return call;
     }
 }

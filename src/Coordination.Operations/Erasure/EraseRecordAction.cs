@@ -5,7 +5,7 @@ namespace Coordination.Operations;
 
 internal sealed class EraseRecordAction(IUnitOfWorkFactory units) : OperatorAction
 {
-    public override string Kind => OperationKind.RecordErase;
+    public override string Kind => AuditKind.RecordErase;
 
     public override async Task<OperationRequest> ConcealAsync(OperationRequest request, CancellationToken cancellationToken)
     {

@@ -12,7 +12,7 @@ internal sealed class EraseRunAction(IUnitOfWorkFactory units, AuditTrail audit)
 
     /// <summary>Bounds the time of a dry run over HTTP.</summary>
     private const int MostPreviewed = 200;
-    public override string Kind => OperationKind.RunErase;
+    public override string Kind => AuditKind.RunErase;
 
     public override async Task<OperationRequest> ConcealAsync(OperationRequest request, CancellationToken cancellationToken)
     {
@@ -88,8 +88,11 @@ internal sealed class EraseRunAction(IUnitOfWorkFactory units, AuditTrail audit)
         await using var work = units.Create(alone: true);
         foreach (var requester in query.Requesters)
             await SpendErasure.EraseRequesterAsync(work, requester, query.TenantsOf(viewer.Tenants), cancellationToken);
-        work.Execute(audit.Line(new AuditEntry(viewer, Kind, $"daily spend of {request.Select!.Query}", null, "done", request.Reason)));
-        await work.CommitAsync(cancellationToken);
+        await audit.CommitAsync(
+            work,
+            new AuditEntry(viewer, Kind, $"daily spend of {request.Select!.Query}", null, "done", request.Reason),
+            cancellationToken
+        );
     }
 
     public override async Task<TargetPreview> LookAsync(

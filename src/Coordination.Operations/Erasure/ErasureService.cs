@@ -270,7 +270,7 @@ internal sealed class ErasureService(
     private static OperationRequest RequestOf(ErasureOptions options) =>
         new()
         {
-            Kind = OperationKind.RunErase,
+            Kind = AuditKind.RunErase,
             Reason = options.Reason,
             Parameters = new()
             {
@@ -289,7 +289,7 @@ internal sealed class ErasureService(
     private static OperationRequest RequestOf(RecordName record, string? reason) =>
         new()
         {
-            Kind = OperationKind.RecordErase,
+            Kind = AuditKind.RecordErase,
             Reason = reason,
             Targets = [new() { Record = record.Name, Tenant = record.Tenant }],
         };

@@ -38,6 +38,8 @@ internal sealed class Refusal : Exception
 
     public static Refusal Of(HttpStatusCode status, string code, string title, string? detail = null) => new(status, code, title, detail);
 
+    public static Refusal Conflict(string why, string code = "REFUSED") => new(HttpStatusCode.Conflict, code, "Nothing was changed", why);
+
     public static Refusal NotFound(string what) => new(HttpStatusCode.NotFound, "NOT_FOUND", what, null);
 
     public static Refusal BadRequest(string title, params IReadOnlyList<BodyProblem> problems) =>

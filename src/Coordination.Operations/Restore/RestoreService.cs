@@ -38,7 +38,7 @@ internal sealed class RestoreService(
         }
         await runs.SendAsync(file, await RestoreLog.ReadAsync(units, ct), viewer, ct);
         await EraseAsync(file, viewer, ct);
-        await audit.WriteAsync(Entry(viewer, RestoreLog.Apply, RestoreFile.NameOf(file), "fencing tokens raised"), ct);
+        await audit.WriteAsync(Entry(viewer, AuditKind.RestoreApply, RestoreFile.NameOf(file), "fencing tokens raised"), ct);
     }
 
     public async Task<RestoreReport> ReportAsync(RestoreFile? file, CancellationToken ct)
@@ -77,7 +77,12 @@ internal sealed class RestoreService(
         [
             .. new[] { acceptsRepeats ? "repeated effects" : null, decidesAgain ? "repeated decisions" : null }.OfType<string>(),
         ];
-        var entry = Entry(viewer, RestoreLog.Finish, $"stop {stop}", accepted is [] ? null : $"{string.Join(" and ", accepted)} accepted");
+        var entry = Entry(
+            viewer,
+            AuditKind.RestoreFinish,
+            $"stop {stop}",
+            accepted is [] ? null : $"{string.Join(" and ", accepted)} accepted"
+        );
         if (
             (await SettleAsync(file, acceptsRepeats, timeout, viewer, ct) ?? (decidesAgain ? null : await LostDecisionsAsync(file, ct))) is
             { } obstacle
@@ -96,8 +101,7 @@ internal sealed class RestoreService(
         work.Execute(
             $"UPDATE coordination.fleet_stop SET ended_at = {Sql.Now}, ended_by = {viewer.Name} WHERE id = {stop} AND ended_at IS NULL"
         );
-        work.Execute(audit.Line(entry));
-        await work.CommitAsync(ct);
+        await audit.CommitAsync(work, entry, ct);
         return true;
     }
 
@@ -154,7 +158,7 @@ internal sealed class RestoreService(
         var known = await reads.IdsAsync($"SELECT id FROM coordination.fleet_stop", ct);
         await using (var work = units.Create(alone: true))
         {
-            var entry = Entry(viewer, RestoreLog.Begin, $"stop {own.Id}", RestoreFile.NameOf(file));
+            var entry = Entry(viewer, AuditKind.RestoreBegin, $"stop {own.Id}", RestoreFile.NameOf(file));
             work.Execute(audit.Line(entry with { After = JsonSerializer.SerializeToElement(own.Id) }));
             foreach (var stop in (file?.Stops ?? []).Prepend(own).ExceptBy(known, one => one.Id))
             {
@@ -168,7 +172,7 @@ internal sealed class RestoreService(
                     VALUES ({stop.Id}, {covers}, {stop.RunId}, {viewer.Name}, {note}, {Sql.Now}, {endsAt})
                     """
                 );
-                work.Execute(audit.Line(Entry(viewer, "stop.set", stop.Covers, $"stop {stop.Id}")));
+                work.Execute(audit.Line(Entry(viewer, AuditKind.StopSet, stop.Covers, $"stop {stop.Id}")));
             }
             await work.CommitAsync(ct);
         }

@@ -35,8 +35,7 @@ internal sealed class RestoredRuns(IUnitOfWorkFactory units, EnvelopeFactory env
             await using var work = units.Create(alone: true);
             commands.Cancel(work, id, tenant, viewer.Name, RestoreLog.Reason, force: true, urgent: true);
             if (audited.Add(id))
-                work.Execute(audit.Line(Cancellation(id, viewer)));
-            await work.CommitAsync(ct);
+                await audit.CommitAsync(work, Cancellation(id, viewer), ct);
         }
         foreach (var (attempt, wasExecuted) in (await ObsoleteAsync(file, ct)).Where(one => sentResults.Add(one.Attempt)))
             await SkipAsync(attempt, wasExecuted, viewer, ct);
@@ -149,7 +148,7 @@ internal sealed class RestoredRuns(IUnitOfWorkFactory units, EnvelopeFactory env
     }
 
     private static AuditEntry Cancellation(Guid id, Viewer viewer) =>
-        new(viewer, OperationKind.RunCancel, $"run {id}", id, "done", RestoreLog.Reason, "cancellation requested");
+        new(viewer, AuditKind.RunCancel, $"run {id}", id, "done", RestoreLog.Reason, "cancellation requested");
 
     private static HashSet<Guid> Ended(RestoreFile? file) => [.. file?.Ended ?? [], .. file?.Erasures.Runs ?? []];
 
@@ -234,10 +233,9 @@ internal sealed class RestoredRuns(IUnitOfWorkFactory units, EnvelopeFactory env
                 IncidentId = $"{Guid.NewGuid():N}",
                 Detail = detail,
             };
-        var entry = new AuditEntry(viewer, RestoreLog.Skip, $"step {step} of run {run}", run, "done", RestoreLog.Reason, detail);
+        var entry = new AuditEntry(viewer, AuditKind.RestoreSkip, $"step {step} of run {run}", run, "done", RestoreLog.Reason, detail);
         await using var work = units.Create(alone: true);
         RunCommands.Send(work, reply, envelopes.Root(run, attempt.Tenant) with { RunId = run, StepId = step, Attempt = number });
-        work.Execute(audit.Line(entry with { After = JsonSerializer.SerializeToElement(attempt) }));
-        await work.CommitAsync(ct);
+        await audit.CommitAsync(work, entry with { After = JsonSerializer.SerializeToElement(attempt) }, ct);
     }
 }

@@ -7,12 +7,6 @@ namespace Coordination.Operations;
 /// <summary>Manages schedules for an operator. Each change commits together with its audit entry.</summary>
 internal sealed class ScheduleService(IUnitOfWorkFactory units, ScheduleStore store, AuditTrail audit)
 {
-    public const string Put = "schedule.put";
-    public const string Pause = "schedule.pause";
-    public const string Resume = "schedule.resume";
-    public const string Run = "schedule.run";
-    public const string Delete = "schedule.delete";
-
     private readonly ScheduleTable table = new(units.Dialect);
 
     /// <summary>Names a schedule in the audit log.</summary>
@@ -39,14 +33,13 @@ internal sealed class ScheduleService(IUnitOfWorkFactory units, ScheduleStore st
         DoAsync(
             new(
                 viewer,
-                Put,
+                AuditKind.SchedulePut,
                 schedule.Tenant,
                 schedule.Name,
                 reason,
                 $"{schedule.Options.Cron} in {schedule.Options.Zone}, plan {schedule.PlanName}"
             ),
-            line => store.PutAsync(schedule, line, cancellationToken),
-            cancellationToken
+            line => store.PutAsync(schedule, line, cancellationToken)
         );
 
     public Task<ScheduleChange> RetimeAsync(
@@ -58,9 +51,8 @@ internal sealed class ScheduleService(IUnitOfWorkFactory units, ScheduleStore st
         CancellationToken cancellationToken
     ) =>
         DoAsync(
-            new(viewer, Put, tenant, name, reason, $"{times.Cron} in {times.Zone}"),
-            line => store.RetimeAsync(tenant, name, times, line, cancellationToken),
-            cancellationToken
+            new(viewer, AuditKind.SchedulePut, tenant, name, reason, $"{times.Cron} in {times.Zone}"),
+            line => store.RetimeAsync(tenant, name, times, line, cancellationToken)
         );
 
     public Task<ScheduleChange> SetPausedAsync(
@@ -72,35 +64,28 @@ internal sealed class ScheduleService(IUnitOfWorkFactory units, ScheduleStore st
         CancellationToken cancellationToken
     ) =>
         DoAsync(
-            new(viewer, paused ? Pause : Resume, tenant, name, reason),
-            line => store.SetPausedAsync(tenant, name, paused, line, cancellationToken),
-            cancellationToken
+            new(viewer, paused ? AuditKind.SchedulePause : AuditKind.ScheduleResume, tenant, name, reason),
+            line => store.SetPausedAsync(tenant, name, paused, line, cancellationToken)
         );
 
     public Task DeleteAsync(Viewer viewer, string tenant, string name, string? reason, CancellationToken cancellationToken) =>
         DoAsync(
-            new(viewer, Delete, tenant, name, reason),
-            line => store.DeleteAsync(tenant, name, line, cancellationToken),
-            cancellationToken
+            new(viewer, AuditKind.ScheduleDelete, tenant, name, reason),
+            line => store.DeleteAsync(tenant, name, line, cancellationToken)
         );
 
     public async Task<Guid> RunNowAsync(Viewer viewer, string tenant, string name, string? reason, CancellationToken cancellationToken)
     {
         var runId = Guid.CreateVersion7();
         await DoAsync(
-            new(viewer, Run, tenant, name, reason, RunId: runId),
-            line => store.RunNowAsync(tenant, name, runId, line, cancellationToken),
-            cancellationToken
+            new(viewer, AuditKind.ScheduleRun, tenant, name, reason, RunId: runId),
+            line => store.RunNowAsync(tenant, name, runId, line, cancellationToken)
         );
         return runId;
     }
 
     /// <exception cref="Refusal">There is no such schedule, or the store refuses the change.</exception>
-    private async Task<ScheduleChange> DoAsync(
-        AuditedAction action,
-        Func<Statement, Task<ScheduleChange>> change,
-        CancellationToken cancellationToken
-    )
+    private async Task<ScheduleChange> DoAsync(AuditedAction action, Func<Statement, Task<ScheduleChange>> change)
     {
         var entry = new AuditEntry(
             action.Viewer,
@@ -111,16 +96,19 @@ internal sealed class ScheduleService(IUnitOfWorkFactory units, ScheduleStore st
             action.Reason,
             action.Detail
         );
-        try
+        var changed = await audit.ChangeThroughAsync(entry, ChangeOrRefuseAsync);
+        return changed == ScheduleChange.NotFound ? throw Missing(action.Tenant, action.Name) : changed;
+
+        async Task<ScheduleChange> ChangeOrRefuseAsync(Statement line)
         {
-            var changed = await change(audit.Line(entry));
-            return changed == ScheduleChange.NotFound ? throw Missing(action.Tenant, action.Name) : changed;
-        }
-        catch (Exception refused) when (refused is ArgumentException or InvalidOperationException { InnerException: null })
-        {
-            var why = refused is ArgumentException invalid ? Text.Cause(invalid) : refused.Message;
-            await audit.WriteAsync(entry with { RunId = null, Outcome = "refused", Detail = why }, cancellationToken);
-            throw Refusal.Of(HttpStatusCode.Conflict, "REFUSED", "Nothing was changed", why);
+            try
+            {
+                return await change(line);
+            }
+            catch (Exception refused) when (refused is ArgumentException or InvalidOperationException { InnerException: null })
+            {
+                throw Refusal.Conflict(refused is ArgumentException invalid ? Text.Cause(invalid) : refused.Message);
+            }
         }
     }
 

@@ -125,12 +125,14 @@ internal sealed partial class RunDecider
     {
         var id = step.QuestionId!;
         var answers = step.Answers ?? ImmutableSortedDictionary.Create<string, JsonElement>(StringComparer.Ordinal);
+        var texts = step.QuestionTexts ?? ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
         Update(
             step.Id,
             s =>
                 s with
                 {
                     Answers = answers.SetItem(id, answer),
+                    QuestionTexts = texts.SetItem(id, step.Question!.Question),
                     StoredBytes = s.StoredBytes + BytesAdded(step, answer),
                     Question = null,
                     // The answer resolves the effect. If the step is still in doubt, its worker reports that again.

@@ -189,6 +189,7 @@ internal sealed record StepContent
 {
     public JsonElement? Output { get; init; }
     public ImmutableSortedDictionary<string, JsonElement>? Answers { get; init; }
+    public ImmutableSortedDictionary<string, string>? QuestionTexts { get; init; }
     public InputRequired? Question { get; init; }
     public IReadOnlyDictionary<string, RecordValue>? Records { get; init; }
 
@@ -200,6 +201,7 @@ internal sealed record StepContent
         {
             Output = step.Output,
             Answers = step.Answers,
+            QuestionTexts = step.QuestionTexts,
             Question = step.Question,
             Records = step.Records,
         };
@@ -212,6 +214,7 @@ internal sealed record StepContent
         {
             Output = OutputOf(step),
             Answers = Answers,
+            QuestionTexts = QuestionTexts,
             Question = Question,
             Records = Records,
         };

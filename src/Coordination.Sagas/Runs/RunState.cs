@@ -270,6 +270,10 @@ public sealed record StepState
     [JsonIgnore]
     public ImmutableSortedDictionary<string, JsonElement>? Answers { get; init; }
 
+    /// <summary>The text of each answered question by its id, for the transcript. Of a long question, this is the preview.</summary>
+    [JsonIgnore]
+    public ImmutableSortedDictionary<string, string>? QuestionTexts { get; init; }
+
     /// <summary>Ballots opened for it so far.</summary>
     public int Ballots { get; init; }
 

@@ -87,6 +87,15 @@ public static class Failpoints
     /// <summary>A paid call is charged to its budgets; its intent is not committed.</summary>
     internal const string Charged = "B1";
 
+    /// <summary>An operator's change is known; neither it nor its audit entry is committed.</summary>
+    internal const string ChangePrepared = "A1";
+
+    /// <summary>An audit entry is committed: with its change, or before one that needs several transactions.</summary>
+    internal const string EntryCommitted = "A2";
+
+    /// <summary>A change that needs several transactions is complete; its outcome is not in the audit log.</summary>
+    internal const string StepsCompleted = "A3";
+
     /// <summary>The intent of an effect is committed; the call has not been made.</summary>
     public const string EffectIntended = "E1";
 
@@ -135,6 +144,9 @@ public static class Failpoints
         VoteCommitted,
         BallotCommitted,
         Charged,
+        ChangePrepared,
+        EntryCommitted,
+        StepsCompleted,
         EffectIntended,
         EffectMade,
         EffectRecorded,

@@ -13,7 +13,7 @@ internal static class MigrationFiles
     private const string Comment = "---";
     private const string Commit = "--- commit";
 
-    /// <summary>Gives EF Core the statements of a migration's file. The classes that <c>Directory.Migrations.targets</c> generates call this.</summary>
+    /// <summary>Gives EF Core the statements of a migration's file. The classes that <c>eng/Migrations.targets</c> generates call this.</summary>
     public static void Apply(Migration migration, MigrationBuilder builder)
     {
         var context = migration.GetType().GetCustomAttribute<DbContextAttribute>()!.ContextType;

@@ -95,7 +95,7 @@ public abstract class Application : IAsyncLifetime
 
     protected abstract Task CleanUpAsync();
 
-    protected async Task StartAsync(Action<CoordinationBuilder> configure)
+    protected async Task StartAsync(Action<CoordinationBuilder> configure, Action<IServiceCollection>? moreAgents = null)
     {
         var builder = Generic.CreateEmptyApplicationBuilder(null);
         builder.Services.AddCoordination(coordination =>
@@ -105,12 +105,13 @@ public abstract class Application : IAsyncLifetime
         });
         builder.Services.AddRunClient();
         builder.Services.AddAgent<Asker>("asker").AddAgent<Mailer>("mailer").AddAgent<Payer>("payer");
+        moreAgents?.Invoke(builder.Services);
         foreach (var voter in Voters)
             builder.Services.AddVoter<Voter>(voter);
         host = builder.Build();
         await Services.MigrateFromTemplateAsync(Cancel);
         await host.StartAsync(Cancel);
-        await Eventually.Until(async () => (await Runs.GetAgentTypesAsync(Cancel)).Count == 6, Patience, "the agent types", Cancel);
+        await Eventually.Until(async () => (await Runs.GetAgentTypesAsync(Cancel)).Count >= 6, Patience, "the agent types", Cancel);
     }
 
     private static void Policies(ConsensusOptions consensus)

@@ -156,9 +156,9 @@ public abstract class When_an_operator_erases(ErasingProgram program)
         Guid[] runs = [await App.RunAsync(customer, tenant: "own"), await App.RunAsync(customer, "count", "other")];
         var (desk, id) = (App.Get<OperationService>(), Guid.NewGuid());
         var viewer = new Viewer("bo", new HashSet<MonitorRole> { MonitorRole.Operator }, "api") { Tenants = new HashSet<string> { "own" } };
-        var request = new OperationRequest { Kind = OperationKind.RunErase, Reason = customer };
+        var request = new OperationRequest { Kind = AuditKind.RunErase, Reason = customer };
         var byLabel = request with { Select = new() { Query = $"label:customer={customer}" } };
-        var record = request with { Kind = OperationKind.RecordErase, Targets = [new() { Record = Account, Tenant = "other" }] };
+        var record = request with { Kind = AuditKind.RecordErase, Targets = [new() { Record = Account, Tenant = "other" }] };
 
         (await RefusalAsync(byLabel, viewer with { Roles = new HashSet<MonitorRole> { MonitorRole.Approver } })).ShouldBe(
             HttpStatusCode.Forbidden

@@ -254,7 +254,7 @@ public sealed class When_somebody_asks
         var id = Guid.Parse("0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55");
         return kind switch
         {
-            OperationKind.RunAnswer => new
+            AuditKind.RunAnswer => new
             {
                 kind,
                 targets = new[]
@@ -268,70 +268,70 @@ public sealed class When_somebody_asks
                 },
                 parameters = new { answer = 1 },
             },
-            OperationKind.EffectResolve => new
+            AuditKind.EffectResolve => new
             {
                 kind,
                 targets = new[] { new { run = id, effect = "K" } },
                 parameters = new { verdict = "happened" },
                 reason = "x",
             },
-            OperationKind.EffectRelease => new
+            AuditKind.EffectRelease => new
             {
                 kind,
                 targets = new[] { new { run = id, effect = "K" } },
                 reason = "x",
             },
-            OperationKind.BallotAnswer => new
+            AuditKind.BallotAnswer => new
             {
                 kind,
                 targets = new[] { new { ballot = id } },
                 parameters = new { option = "x" },
             },
-            OperationKind.BallotReport => new
+            AuditKind.BallotReport => new
             {
                 kind,
                 targets = new[] { new { ballot = id } },
                 parameters = new { right = "x" },
             },
-            OperationKind.RecordErase => new
+            AuditKind.RecordErase => new
             {
                 kind,
                 targets = new[] { new { record = "r", tenant = "default" } },
                 reason = "x",
             },
-            OperationKind.BallotCancel => new
+            AuditKind.BallotCancel => new
             {
                 kind,
                 targets = new[] { new { ballot = id } },
                 reason = "x",
             },
-            OperationKind.TimerMove => new
+            AuditKind.TimerMove => new
             {
                 kind,
                 targets = new[] { new { timer = id } },
                 parameters = new { delaySeconds = 1 },
                 reason = "x",
             },
-            OperationKind.BudgetRaise => new
+            AuditKind.BudgetRaise => new
             {
                 kind,
                 targets = new[] { new { budget = "agent:slow/day" } },
                 parameters = new { usd = 1 },
             },
-            OperationKind.TimerCancel => new
+            AuditKind.TimerCancel => new
             {
                 kind,
                 targets = new[] { new { timer = id } },
                 reason = "x",
             },
-            OperationKind.LetterEdit => new
+            AuditKind.DeadLetterEdit => new
             {
                 kind,
                 targets = new[] { new { letter = 1 } },
                 parameters = new { body = "{}" },
                 reason = "x",
             },
-            OperationKind.LetterRetry or OperationKind.LetterDiscard => new
+            AuditKind.DeadLetterRetry or AuditKind.DeadLetterDiscard => new
             {
                 kind,
                 targets = new[] { new { letter = 1 } },

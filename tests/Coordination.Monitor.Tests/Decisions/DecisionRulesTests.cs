@@ -65,7 +65,7 @@ public sealed class DecisionRulesTests
             .Of(
                 new OperationRequest
                 {
-                    Kind = OperationKind.RunAnswer,
+                    Kind = AuditKind.RunAnswer,
                     Targets =
                     [
                         new OperationTarget

@@ -179,7 +179,7 @@ public abstract class The_id_of_a_joined_submission(RerunHost fixture)
             {
                 RunId = joined,
                 Plan = Asks,
-                Requester = RunSubmissions.ThisProgram,
+                Requester = SubmissionBuilder.ThisProgram,
                 BusinessScope = scoped.BusinessScope,
             }
         );

@@ -82,7 +82,7 @@ public abstract class When_a_run_is_erased(bool postgres)
         await NotifyAsync(other, "ganon");
         var cancel = new OperationRequest
         {
-            Kind = OperationKind.RunCancel,
+            Kind = AuditKind.RunCancel,
             Select = new() { Query = $"scope:{Name}" },
         };
         await host.Get<OperationService>().BeginAsync(operation, cancel, [new() { Run = run }], Viewer.AtCommandLine("ada"), "test", Stop);

@@ -21,7 +21,8 @@ public sealed class When_a_transcript_has_questions
             request.AssistantTurns < 2 ? Reply.ToolCall("refund", """{"order":17,"cents":4990}""") : Reply.Text("Paid.")
         );
         await using var host = await MonitorHost.EmbeddedAsync(setting =>
-            setting.Services = all => all.AddSingleton(provider.Client(WireFormat.OpenAIChat)).AddAgent<RefundAgent>("refunds")
+            setting.Services = all =>
+                all.AddSingleton(new Prompt()).AddSingleton(provider.Client(WireFormat.OpenAIChat)).AddAgent<RefundAgent>("refunds")
         );
         var run = await host.Runs.SubmitAsync(
             Plan.Named("ticket").Step("one", "refunds", new Ticket("Refund.")),
@@ -57,10 +58,54 @@ public sealed class When_a_transcript_has_questions
                 "lead: True to close",
             ]);
         entries[^1].Note.ShouldBe("The question 'close' was answered by lead.");
+        entries[^1].Answer!.Question.ShouldBe("May I close the ticket?");
         (entries[2].Attempt, entries[2].Call!.Answer[0].Parts[^1].Tool!.Attempt).ShouldBe((2, 3));
     }
 
-    private sealed class RefundAgent(IChatClient model) : IAgent<Ticket, bool>
+    [Theory, InlineData(4990), InlineData(100)]
+    public async Task A_refund_appears_once_whether_the_prompt_was_edited_before_or_after_it(int cents)
+    {
+        var prompt = new Prompt();
+        await using var provider = ScriptedProvider.Start(request =>
+            request.AssistantTurns == 0 ? Reply.ToolCall("refund", $$"""{"order":17,"cents":{{cents}}}""") : Reply.Text("Paid.")
+        );
+        await using var host = await MonitorHost.EmbeddedAsync(setting =>
+            setting.Services = all =>
+                all.AddSingleton(prompt).AddSingleton(provider.Client(WireFormat.OpenAIChat)).AddAgent<RefundAgent>("refunds")
+        );
+        var run = await host.Runs.SubmitAsync(
+            Plan.Named("ticket").Step("one", "refunds", new Ticket("Refund.")),
+            cancellationToken: Cancel
+        );
+        for (string? id = null; id != "close"; )
+        {
+            var answered = id;
+            await Eventually.Until(
+                async () => await host.Runs.GetQuestionsAsync(run, Cancel) is [var open] && (id = open.QuestionId) != answered,
+                Patience,
+                "the next question",
+                Cancel
+            );
+            prompt.Text = "Be kind.";
+            await host.Runs.AnswerAsync(run, "one", id!, true, "lead", Cancel);
+        }
+        (await host.Runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe("completed");
+
+        var page = await host.GetAsync($"runs/{run}/transcript", "viewer,payload-reader");
+
+        var entries = page.Deserialize<TranscriptPage>(JsonSerializerOptions.Web)!.Rows.Single().Entries;
+        var messages = entries.SelectMany(entry => entry.Call?.Prompt.Concat(entry.Call.Answer) ?? []);
+        var parts = messages.SelectMany(message => message.Parts).ToList();
+        parts.Where(part => part.Tool is not null).ShouldHaveSingleItem().Tool!.Tries.ShouldBe(1);
+        parts.Single(part => part.Kind == "other").Text.ShouldStartWith("Requests the same call of refund");
+    }
+
+    private sealed class Prompt
+    {
+        public string Text { get; set; } = "Be brief.";
+    }
+
+    private sealed class RefundAgent(IChatClient model, Prompt prompt) : IAgent<Ticket, bool>
     {
         public async Task<bool> ExecuteAsync(Ticket input, AgentContext context, CancellationToken cancellationToken)
         {
@@ -70,7 +115,16 @@ public sealed class When_a_transcript_has_questions
                 new ToolApproval((int cents) => cents > 500)
             );
             using var loop = context.ToolLoop(model, new ModelPrice(3_000_000, 15_000_000));
-            await loop.GetResponseAsync(input.Text, new ChatOptions { Tools = [refund], MaxOutputTokens = 100 }, cancellationToken);
+            await loop.GetResponseAsync(
+                input.Text,
+                new ChatOptions
+                {
+                    Instructions = prompt.Text,
+                    Tools = [refund],
+                    MaxOutputTokens = 100,
+                },
+                cancellationToken
+            );
             return context.AskPerson<bool>("close", "May I close the ticket?");
         }
     }

@@ -26,7 +26,10 @@ internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditT
             return shown with { ErasedAt = erasure.At };
         // Written first: nothing is shown that is not recorded.
         if (shown.Subject is not null || shown.Options.Any(option => option.Arguments is not null))
-            await audit.WriteAsync(new AuditEntry(viewer, "payload.read", $"ballot {id}", shown.Ballot.RunId, "done"), cancellationToken);
+            await audit.WriteAsync(
+                new AuditEntry(viewer, AuditKind.PayloadRead, $"ballot {id}", shown.Ballot.RunId, "done"),
+                cancellationToken
+            );
         return shown;
     }
 
@@ -176,7 +179,7 @@ internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditT
             ?
             [
                 Offer(
-                    OperationKind.BallotReport,
+                    AuditKind.BallotReport,
                     viewer,
                     story?.Reported is { } right ? $"{right} was already reported. Only the first report counts." : null
                 ),
@@ -185,15 +188,15 @@ internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditT
             ?
             [
                 Offer(
-                    OperationKind.BallotAnswer,
+                    AuditKind.BallotAnswer,
                     viewer,
                     opening.IsVoter(viewer.Name, user: null) ? "A voter of this ballot cannot also answer it as a person."
                         : story?.HasAnswered(viewer.Name) is true ? "You have already answered. Each person can answer once."
                         : null
                 ),
-                Offer(OperationKind.BallotCancel, viewer, null),
+                Offer(AuditKind.BallotCancel, viewer, null),
             ]
-        : [Offer(OperationKind.BallotCancel, viewer, null)];
+        : [Offer(AuditKind.BallotCancel, viewer, null)];
 
     private static ActionOffer Offer(string kind, Viewer viewer, string? fault) => OperationKind.Find(kind)!.Offer(viewer, fault);
 

@@ -19,7 +19,10 @@ internal sealed class DeadLetterService(DeadLetterReads letters, BallotReads bal
             throw Refusal.NotFound($"There is no dead letter {id}.");
         var mayRead = viewer.Is(MonitorRole.PayloadReader) && !await IsSealedAsync(letter, cancellationToken);
         if (mayRead)
-            await audit.WriteAsync(new AuditEntry(viewer, "payload.read", $"dead-letter/{id}", letter.RunId, "done"), cancellationToken);
+            await audit.WriteAsync(
+                new AuditEntry(viewer, AuditKind.PayloadRead, $"dead-letter/{id}", letter.RunId, "done"),
+                cancellationToken
+            );
         var (meta, body) = await letters.ContentAsync(id, mayRead, cancellationToken);
         var headers = MessageMeta.Read(meta).Headers;
         return new LetterDetail(
@@ -69,7 +72,7 @@ internal sealed class DeadLetterService(DeadLetterReads letters, BallotReads bal
         letter.State == LetterState.Open
             ?
             [
-                .. new[] { OperationKind.LetterRetry, OperationKind.LetterEdit, OperationKind.LetterDiscard }.Select(kind =>
+                .. new[] { AuditKind.DeadLetterRetry, AuditKind.DeadLetterEdit, AuditKind.DeadLetterDiscard }.Select(kind =>
                     OperationKind.Find(kind)!.Offer(viewer)
                 ),
             ]

@@ -31,7 +31,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         if (stepId is not null && run.Find(stepId) is null)
             throw Refusal.NotFound($"Run {run.RunId} has no such step. Its steps: {string.Join(", ", run.Steps.Select(step => step.Id))}.");
         var target = $"export for replay of {(stepId is null ? "" : $"step {stepId} of ")}run {run.RunId}";
-        await audit.WriteAsync(new AuditEntry(viewer, "payload.read", target, run.RunId, "done"), cancellationToken);
+        await audit.WriteAsync(new AuditEntry(viewer, AuditKind.PayloadRead, target, run.RunId, "done"), cancellationToken);
         var (steps, size) = (new List<StepRecording>(), new Size(isOneStep: stepId is not null));
         foreach (var step in run.Steps.Where(step => stepId is null || step.Id == stepId))
             steps.Add(await StepAsync(file, run, step, size, cancellationToken));

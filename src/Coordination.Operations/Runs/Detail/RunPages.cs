@@ -72,12 +72,12 @@ internal static class RunPages
         var asks = file.Steps.Any(step => step.QuestionId is not null);
         return
         [
-            OperationKind.Find(OperationKind.RunCancel)!.Offer(viewer, over),
-            .. MayUndo(file) || HasFailedCleanUp(file) ? new[] { OperationKind.Find(OperationKind.RunUndo)!.Offer(viewer) } : [],
+            OperationKind.Find(AuditKind.RunCancel)!.Offer(viewer, over),
+            .. MayUndo(file) || HasFailedCleanUp(file) ? new[] { OperationKind.Find(AuditKind.RunUndo)!.Offer(viewer) } : [],
             .. file is { Moment: null, Erasure: null } && RunStatuses.IsTerminal(file.Run.Status)
-                ? new[] { OperationKind.Find(OperationKind.RunAgain)!.Offer(viewer) }
+                ? new[] { OperationKind.Find(AuditKind.RunAgain)!.Offer(viewer) }
                 : [],
-            OperationKind.Find(OperationKind.RunAnswer)!.Offer(viewer, over ?? (asks ? null : "No question is open.")),
+            OperationKind.Find(AuditKind.RunAnswer)!.Offer(viewer, over ?? (asks ? null : "No question is open.")),
         ];
     }
 

@@ -44,8 +44,11 @@ internal sealed record TranscriptEntry(long Seq, int Attempt, bool Compensating)
 /// <param name="At">When the run accepted the answer.</param>
 internal sealed record TranscriptAnswer(string QuestionId, int Attempt, JsonElement? Value, string? By, DateTimeOffset At)
 {
-    /// <summary>The tool and arguments, if the question was the approval of a model's tool call. A run does not keep an answered question's text.</summary>
+    /// <summary>The tool and arguments, if the question was the approval of a model's tool call.</summary>
     public string? ToolCall { get; init; }
+
+    /// <summary>The question, up to 2,000 characters; null if a host before 0.6 accepted the answer.</summary>
+    public string? Question { get; init; }
 }
 
 /// <summary>How a call ended.</summary>

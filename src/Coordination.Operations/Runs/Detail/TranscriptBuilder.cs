@@ -15,6 +15,7 @@ internal sealed class TranscriptBuilder(bool isErased)
     private readonly JournaledPrompts prompts = new();
     private readonly ShownMessages shown = new();
     private readonly ToolCards cards = new();
+    private readonly RepeatedRequests repeats = new();
     private readonly Dictionary<string, TranscriptCall> openCalls = new(StringComparer.Ordinal);
     private readonly Dictionary<string, List<TranscriptTool>> toolsByKey = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> callWithInstructions = new(StringComparer.Ordinal);
@@ -48,12 +49,14 @@ internal sealed class TranscriptBuilder(bool isErased)
         }
         foreach (var answer in waiting)
             builder.AddAnswer(answer);
+        builder.repeats.ShowEachOnce();
         return builder;
     }
 
     private void AddAnswer(TranscriptAnswer answer)
     {
         var call = IsFull ? null : cards.CallOfApproval(answer.QuestionId);
+        Size += answer.Question?.Length ?? 0;
         var question = call is null ? $"The question '{answer.QuestionId}'" : $"The question whether to call {Counted(call)}";
         entries.Add(
             new TranscriptEntry(Seq: 0, answer.Attempt, Compensating: false)
@@ -131,6 +134,7 @@ internal sealed class TranscriptBuilder(bool isErased)
             PromptNote = isErased ? null : prompt.Explanation ?? NoteOn(overlap, number),
         };
         previous = (instructions, options);
+        repeats.Add(call, record.Attempt, prompt);
         entries.Add(EntryOf(record) with { Call = call });
         return call;
     }

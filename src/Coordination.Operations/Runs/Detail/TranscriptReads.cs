@@ -24,7 +24,7 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
         if (new[] { query.Step, query.After }.Any(named => named is not null && !file.Plan.Any(step => step.StepId == named)))
             throw Refusal.NotFound($"Run {runId} has no such step.");
         var target = query.Step is null ? $"transcript of run {runId}" : $"step {query.Step} of run {runId}";
-        await audit.WriteAsync(new AuditEntry(viewer, "payload.read", target, runId, "done"), cancellationToken);
+        await audit.WriteAsync(new AuditEntry(viewer, AuditKind.PayloadRead, target, runId, "done"), cancellationToken);
 
         var starts = file
             .History.Where(entry =>
@@ -38,6 +38,9 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
         var stored = RunPayloads.Of(file, await BodiesAsync(runId, cancellationToken)).Rows;
         var shown = await ShownReads.OfAsync(reads, file, cancellationToken);
         var sources = file.Erasure is null ? await SourcesAsync(runId, cancellationToken) : [];
+        var contents = StoredContent.Parse(
+            stored.Any(payload => payload.Kind == "answer") ? await ContentAsync(runId, cancellationToken) : null
+        );
         var (rows, size) = (new List<StepTranscript>(), 0L);
         foreach (var step in steps.Take(query.Limit).TakeWhile(_ => size < TranscriptBuilder.MaxSize))
         {
@@ -49,7 +52,7 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
             var built = TranscriptBuilder.Of(
                 await journal.WithResultsAsync(records, cancellationToken),
                 isErased: file.Erasure is not null,
-                answers: AnswersOf(file, payloads)
+                answers: AnswersOf(file, payloads, contents.GetValueOrDefault(step.StepId))
             );
             var notice =
                 more || built.IsFull ? "The transcript is too long to show in full. Its later calls are missing."
@@ -89,17 +92,15 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
             : calls;
     }
 
-    private static IEnumerable<TranscriptAnswer> AnswersOf(RunFile file, List<Payload> payloads) =>
+    private static IEnumerable<TranscriptAnswer> AnswersOf(RunFile file, List<Payload> payloads, StepContent? content) =>
         from payload in payloads
         where payload.Kind == "answer"
         let entry = file.History.First(one => one.Seq == payload.Seq)
-        select new TranscriptAnswer(
-            entry.Detail.GetValueOrDefault("question") ?? "",
-            entry.Attempt ?? 1,
-            payload.Body,
-            entry.Detail.GetValueOrDefault("by"),
-            entry.At
-        );
+        let id = entry.Detail.GetValueOrDefault("question") ?? ""
+        select new TranscriptAnswer(id, entry.Attempt ?? 1, payload.Body, entry.Detail.GetValueOrDefault("by"), entry.At)
+        {
+            Question = content?.QuestionTexts?.GetValueOrDefault(id),
+        };
 
     /// <summary>The plan has only the literal part of an input, so the members from earlier outputs are added as the host adds them.</summary>
     private static List<Payload> PayloadsOf(
@@ -151,6 +152,16 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
         {
             return payload;
         }
+    }
+
+    private async Task<string?> ContentAsync(Guid runId, CancellationToken cancellationToken)
+    {
+        var rows = await reads.QueryAsync(
+            $"SELECT content FROM coordination.whole_run WHERE run_id = {runId}",
+            row => row.TextOrNull("content"),
+            cancellationToken
+        );
+        return rows.SingleOrDefault();
     }
 
     private Task<IReadOnlyList<BodyRow>> BodiesAsync(Guid runId, CancellationToken cancellationToken) =>

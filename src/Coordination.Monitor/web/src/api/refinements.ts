@@ -67,7 +67,7 @@ export interface Refined {
   'ActionOffer.kind': OperationKind
   'Attention.kind': AttentionKind
   'Attention.severity': 'bad' | 'warn' | 'vote'
-  'AuditRow.outcome': 'done' | 'refused' | 'forbidden' | 'failed'
+  'AuditRow.outcome': 'started' | 'done' | 'refused' | 'forbidden' | 'failed'
   'AuditRow.via': 'ui' | 'api' | 'cli'
   'BackendView.state': BackendState
   'BallotSummary.status': 'voting' | 'people' | 'decided' | 'refused'

@@ -63,6 +63,7 @@ const entries: readonly Entry[] = [
     icon: 'ops',
     tabs: [
       { href: '/flow', name: 'Queues', icon: 'flow', key: 'f', also: 'system flow outbox' },
+      { href: '/admission', name: 'Admission limits', icon: 'dash', key: 'y', also: 'refused submissions quotas' },
       { href: '/timers', name: 'Timers', icon: 'timer', key: 't' },
       { href: '/locks', name: 'Locks', icon: 'lock', key: 'l', also: 'holders waiters', byTenant: true },
       { href: '/records', name: 'Shared records', icon: 'copy', key: 'v', also: 'versions state', byTenant: true },

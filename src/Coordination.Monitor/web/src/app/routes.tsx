@@ -36,6 +36,7 @@ export const routes: readonly (readonly [pattern: string, page: PageComponent])[
   ['/agents/:type', page(agents, 'AgentPage')],
   ['/contracts', page(agents, 'ContractsPage')],
   ['/backends', page(agents, 'BackendsPage')],
+  ['/admission', page(() => import('../admission/AdmissionPage'), 'AdmissionPage')],
   ['/registry', page(agents, 'RegistryPage')],
   ['/registry/users', page(agents, 'UsersPage')],
   ['/locks', page(locks, 'LocksPage')],

@@ -1,12 +1,11 @@
 import { queryString } from '../api/client'
-import { usePages } from '../api/queries'
-import type { AuditPage as Audit } from '../api/types'
+import { still, useApi, usePages } from '../api/queries'
+import type { AuditPage as Audit, AuditKindList } from '../api/types'
 import { Button } from '../ui/Button'
 import control from '../ui/control.module.css'
 import { Page } from '../ui/Page'
 import { useParams } from '../ui/urlState'
 import { Empty, More, View } from '../ui/View'
-import { kinds } from '../operations/kinds'
 import { AuditTable } from './AuditTable'
 
 const guid = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i
@@ -15,8 +14,9 @@ export const AuditPage = (_: { params: Record<string, string | undefined> }) => 
   const [params, set] = useParams()
   const [actor, kind, run] = [params.get('actor') ?? '', params.get('kind') ?? '', params.get('run') ?? '']
   const whole = guid.test(run)
-  // What people do makes new rows, so the topic of operations wakes it.
+  // Refetch when an operation changes.
   const query = usePages<Audit>('operations', `/audit${queryString({ actor, kind, run: whole ? run : null })}`)
+  const declared = useApi<AuditKindList>(still, '/audit/kinds', { staleTime: Infinity }).data?.kinds ?? []
   const filtered = actor !== '' || kind !== '' || run !== ''
   return (
     <Page title="Audit log" note="Every action with its user, reason and outcome, including refused and forbidden attempts">
@@ -35,9 +35,9 @@ export const AuditPage = (_: { params: Record<string, string | undefined> }) => 
           Action{' '}
           <select className={control.input} style={{ width: 190 }} value={kind} onChange={event => set({ kind: event.target.value })}>
             <option value="">All actions</option>
-            {Object.entries(kinds).map(([key, words]) => (
+            {declared.map(key => (
               <option key={key} value={key}>
-                {words.verb} ({key})
+                {key}
               </option>
             ))}
           </select>

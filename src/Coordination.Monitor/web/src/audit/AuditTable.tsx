@@ -10,6 +10,7 @@ import { When } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 
 const outcomes: Record<AuditRow['outcome'], Mark> = {
+  started: { tone: 'idle', icon: 'play', word: 'Started' },
   done: { tone: 'ok', icon: 'check', word: 'Done' },
   refused: { tone: 'warn', icon: 'dash', word: 'Refused' },
   forbidden: { tone: 'bad', icon: 'lock', word: 'Forbidden' },
@@ -39,7 +40,7 @@ export const AuditTable = ({ rows, inRun = false }: { rows: readonly AuditRow[];
     rows={rows}
     id={row => row.id}
     copy={row => String(row.id)}
-    tone={row => (row.outcome === 'done' ? undefined : row.outcome === 'refused' ? 'warn' : 'bad')}
+    tone={row => (row.outcome === 'done' || row.outcome === 'started' ? undefined : row.outcome === 'refused' ? 'warn' : 'bad')}
     columns={[
       { key: 'at', head: 'Time', cell: row => <When at={row.at} /> },
       {

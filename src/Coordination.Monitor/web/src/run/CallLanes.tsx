@@ -132,7 +132,7 @@ export const FailedCalls = () => {
       <p className={`row ${css.parent}`} data-testid="failed-calls">
         <Tag tone="bad">{plural(total, 'failed call')}</Tag> in{' '}
         {lanes.slice(0, maxNamed).map(lane => (
-          <Link key={keyOf(lane)} href={asOf(`/runs/${id}${queryString({ calls: keyOf(lane) })}`, at)}>
+          <Link key={keyOf(lane)} href={asOf(`/runs/${id}/timeline${queryString({ calls: keyOf(lane) })}`, at)}>
             <Untrusted text={`${lane.undo ? 'compensate ' : ''}${lane.stepId}`} inLink />
           </Link>
         ))}

@@ -2,7 +2,7 @@ import { useQueryClient } from '@tanstack/react-query'
 import { Suspense, useEffect, useState, type ComponentType } from 'react'
 import { Link } from 'wouter'
 import { apiUrl } from '../api/client'
-import { still, useApi } from '../api/queries'
+import { hasRole, still, useApi, useMe } from '../api/queries'
 import type { RunDetail } from '../api/types'
 import { ActionButton } from '../operations/ActionButton'
 import { Boundary } from '../app/Boundary'
@@ -37,6 +37,7 @@ import { Chain } from './Chain'
 import { asOf, RunValue, useRun } from './context'
 import { ConversationTab } from './ConversationTab'
 import { EffectsTab } from './EffectsTab'
+import { opensOnTranscript } from './firstView'
 import { HeldBy } from './HeldBy'
 import { LiveTextTab } from './LiveTextTab'
 import { LockWaits } from './LockWaits'
@@ -102,7 +103,7 @@ const tabs: readonly { name: string; views: readonly [RunView, ...RunView[]] }[]
 
 const Tabs = ({ view }: { view: RunView }) => {
   const { id, at, detail } = useRun()
-  const href = ({ key }: RunView) => asOf(`/runs/${id}${key === 'timeline' ? '' : `/${key}`}`, at)
+  const href = ({ key }: RunView) => asOf(`/runs/${id}${key === 'timeline' && detail.run.steps !== 1 ? '' : `/${key}`}`, at)
   const current = tabs.find(tab => tab.views.includes(view))
   const views = current?.views.filter(one => one.key !== 'votes' || one === view || detail.ballots.length > 0) ?? []
   return (
@@ -282,13 +283,17 @@ const Head = ({ detail }: { detail: RunDetail }) => {
 
 export const RunPage = ({ params }: { params: Record<string, string | undefined> }) => {
   const id = params.id ?? ''
-  const view = tabs.flatMap(tab => tab.views).find(({ key }) => key === params.tab) ?? timeline
   const [search, set] = useParams()
   const atText = search.get('at')
   const at = atText !== null && /^\d+$/.test(atText) ? Number(atText) : null
   const topic = `run:${id}`
   const query = useApi<RunDetail>(topic, asOf(`/runs/${id}`, at), { keep: true })
   const detail = query.data?.run.runId === id ? query.data : undefined
+  const readsPayloads = hasRole(useMe().data, 'payload-reader')
+  // The first view is chosen once, so that a live update does not replace what somebody is reading.
+  const [first, setFirst] = useState<{ id: string; key: string }>()
+  if (detail && first?.id !== id) setFirst({ id, key: opensOnTranscript(detail.run, search, readsPayloads) ? 'conversation' : 'timeline' })
+  const view = tabs.flatMap(tab => tab.views).find(({ key }) => key === (params.tab ?? first?.key)) ?? timeline
   const name = detail ? revealedText(detail.run.name) : 'Run'
   const erasedAt = detail?.erasedAt
   const client = useQueryClient()

@@ -98,8 +98,8 @@ const ToolCard = ({ tool }: { tool: TranscriptTool }) => (
   </div>
 )
 
-/** A question with its answer. Only the text of an approval is known. */
-const AnswerCard = ({ answer: { questionId, toolCall, value, by, at } }: { answer: TranscriptAnswer }) => {
+/** A question with its answer. */
+const AnswerCard = ({ answer: { questionId, question, toolCall, value, by, at } }: { answer: TranscriptAnswer }) => {
   const verdict = toolCall === null || typeof value !== 'boolean' ? null : value ? 'Approved' : 'Rejected'
   return (
     <div className={css.card} data-testid="answer-card" data-answer={verdict ?? 'Answered'}>
@@ -114,7 +114,7 @@ const AnswerCard = ({ answer: { questionId, toolCall, value, by, at } }: { answe
         </span>
       </div>
       <div className={css.values}>
-        <Value label="Question" value={toolCall === null ? questionId : `May the agent call ${toolCall}?`} />
+        <Value label="Question" value={toolCall === null ? (question ?? questionId) : `May the agent call ${toolCall}?`} />
         {verdict === null && <Value label="Answer" value={value} />}
       </div>
     </div>

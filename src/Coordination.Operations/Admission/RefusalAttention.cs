@@ -20,7 +20,7 @@ internal sealed record RefusalAttention(string LimitId, long Refusals, DateTimeO
             $"It refused at least {Refusals} in the last ten minutes. `coordination admission list` shows the limits.",
             Since,
             null,
-            $"/runs?q={Uri.EscapeDataString("status:running")}",
+            "/admission",
             (int)Math.Min(Refusals, int.MaxValue)
         )
         {

@@ -6,24 +6,31 @@ using Coordination.Persistence;
 
 namespace Coordination.Client;
 
-// The turns of conversations.
-internal sealed partial class RunSubmissions
+/// <summary>Submits the turns of conversations.</summary>
+internal sealed class TurnSubmissions(
+    IUnitOfWorkFactory units,
+    EnvelopeFactory envelopes,
+    SubmissionBuilder builder,
+    AdmissionGate admission,
+    RecentSubmissions recent
+)
 {
     /// <inheritdoc cref="ReleaseDefaults.ReusesRejectedIds"/>
     public bool ReusesRejectedIds { get; set; }
 
     /// <summary>Stores a turn, its submission and its cancellations in one commit, and returns the turn's run. A repeat sends the submission again if no host has accepted it.</summary>
-    public async Task<Guid> SubmitTurnAsync(
+    public async Task<Guid> SubmitAsync(
         NewTurn turn,
         RunPlan plan,
         SubmitOptions options,
         CancellationToken cancellationToken,
-        DbConnection? within = null
+        DbConnection? within = null,
+        Func<Guid, Statement>? audit = null
     )
     {
         try
         {
-            return await StoreTurnAsync(turn, plan, options, within, cancellationToken);
+            return await StoreAsync(turn, plan, options, within, audit, cancellationToken);
         }
         catch (AdmissionException refusal) when (within is null)
         {
@@ -39,16 +46,17 @@ internal sealed partial class RunSubmissions
         }
     }
 
-    private async Task<Guid> StoreTurnAsync(
+    private async Task<Guid> StoreAsync(
         NewTurn turn,
         RunPlan plan,
         SubmitOptions options,
         DbConnection? within,
+        Func<Guid, Statement>? audit,
         CancellationToken cancellationToken
     )
     {
         // The store decides the run's id.
-        var (submission, envelope) = Prepare(
+        var (submission, envelope) = builder.Prepare(
             plan,
             SubmitRules.OfRun(options) with
             {
@@ -65,7 +73,7 @@ internal sealed partial class RunSubmissions
         }
 
         await using var work = within is null ? units.Create() : await CallerUnitOfWork.JoinAsync(units, within, cancellationToken);
-        var request = RequestOf(submission.Message, envelope, options)!;
+        var request = builder.RequestOf(submission.Message, envelope, options)!;
         var bounds = await admission.BoundsAsync(
             request,
             within is null ? null : AdmissionGate.In<AdmissionLimit>(work),
@@ -83,7 +91,7 @@ internal sealed partial class RunSubmissions
         }
 
         var runId = ConversationRules.Refusal(turn, sent) is { } refusal ? throw refusal : sent.RunId!.Value;
-        Tenants.Add(runId, turn.To.Tenant);
+        builder.Tenants.Add(runId, turn.To.Tenant);
         if (sent.Outcome == SentTurn.Repeat)
         {
             return runId;
@@ -133,10 +141,15 @@ internal sealed partial class RunSubmissions
                 TransactionId = runId,
             }
         );
+        if (audit is not null)
+        {
+            work.Execute(audit(runId));
+        }
+
         await work.CommitAsync(cancellationToken);
         if (within is null)
         {
-            Recent.Add(runId);
+            recent.Add(runId);
             Failpoint.Hit(Failpoints.Accepted);
         }
 
