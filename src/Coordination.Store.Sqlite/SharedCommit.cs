@@ -31,20 +31,20 @@ internal sealed class SharedCommit(SqliteTransaction transaction)
     public void FailWith(Exception error) => failure = error;
 
     /// <summary>Notifies the members in order. Call it without the writer lock, because their continuations run inline.</summary>
-    public void Tell(Burst burst)
+    public void Notify(Burst burst)
     {
         // A failure may be reported by another caller, on whose thread the member must not continue.
         if (members.Count == 1 && failure is null)
         {
-            TellAll(burst);
+            NotifyAll(burst);
             return;
         }
 
         // The caller that committed for the group must not wait for the other members' continuations.
-        ThreadPool.UnsafeQueueUserWorkItem(static told => told.All.TellAll(told.Burst), (All: this, Burst: burst), preferLocal: false);
+        ThreadPool.UnsafeQueueUserWorkItem(static told => told.All.NotifyAll(told.Burst), (All: this, Burst: burst), preferLocal: false);
     }
 
-    private void TellAll(Burst burst)
+    private void NotifyAll(Burst burst)
     {
         burst.Run(
             members,

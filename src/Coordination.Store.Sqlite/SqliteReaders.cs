@@ -6,7 +6,7 @@ namespace Coordination.Store.Sqlite;
 /// <summary>Reads committed data concurrently with the writer. It pools a few connections, because preparing a query costs more than running it.</summary>
 internal sealed class SqliteReaders(SqliteStoreOptions options) : IDisposable
 {
-    private const int MostIdle = 4;
+    private const int MaxIdle = 4;
     private readonly Lock gate = new();
     private readonly Stack<PreparedCommands> idle = new();
     private bool closed;
@@ -63,7 +63,7 @@ internal sealed class SqliteReaders(SqliteStoreOptions options) : IDisposable
     {
         lock (gate)
         {
-            if (closed || idle.Count >= MostIdle)
+            if (closed || idle.Count >= MaxIdle)
             {
                 return false;
             }

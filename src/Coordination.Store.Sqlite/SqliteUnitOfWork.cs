@@ -138,11 +138,11 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
     /// <summary>Locks the row. Returns false if the previous unit's write may be uncommitted, so that only the writer connection can see it.</summary>
     private async ValueTask<bool> EnterRowAsync(object table, Guid id, CancellationToken cancellationToken)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(store.Options.LockTimeout);
+        using var maxWait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        maxWait.CancelAfter(store.Options.LockTimeout);
         try
         {
-            var entering = store.Rows.EnterAsync(table, id, this, patience.Token);
+            var entering = store.Rows.EnterAsync(table, id, this, maxWait.Token);
             var waits = !entering.IsCompleted;
             var left = await entering.ConfigureAwait(false);
             held = (table, id);
@@ -232,7 +232,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
             if (statement.Inserts is { } row)
             {
                 var told = statement with { Text = statement.Text + store.Returning };
-                row.Tell(Read(told, reader => (DateTimeOffset?)Dialect.ReadTime(reader, 1)).FirstOrDefault());
+                row.SetResult(Read(told, reader => (DateTimeOffset?)Dialect.ReadTime(reader, 1)).FirstOrDefault());
             }
             else if (Run(statement) == 0 && statement.MustAffect is { } guard)
             {

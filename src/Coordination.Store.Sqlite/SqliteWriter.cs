@@ -66,7 +66,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         {
             var lost = Break(error);
             writeLock.Release();
-            lost?.Tell(burst);
+            lost?.Notify(burst);
             throw;
         }
     }
@@ -91,7 +91,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         writeLock.Release();
         if (over is not null)
         {
-            over.Tell(burst);
+            over.Notify(burst);
         }
         else if (isFirst)
         {
@@ -128,7 +128,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         }
 
         writeLock.Release();
-        over?.Tell(burst);
+        over?.Notify(burst);
         if (seen is not null)
         {
             await seen.Ended.ConfigureAwait(false);
@@ -158,7 +158,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         finally
         {
             writeLock.Release();
-            over?.Tell(burst);
+            over?.Notify(burst);
         }
     }
 
@@ -175,7 +175,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
 
         var over = Commit(all);
         writeLock.Release();
-        over?.Tell(burst);
+        over?.Notify(burst);
     }
 
     /// <summary>Commits, and returns the transaction whose members to notify after releasing the lock, or null if it had already ended.</summary>
@@ -228,7 +228,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
             writeLock.Release();
         }
 
-        over?.Tell(burst);
+        over?.Notify(burst);
     }
 
     private SqliteConnection Open()

@@ -4,7 +4,7 @@ using static Coordination.Api.Tests.A2ACaller;
 namespace Coordination.Api.Tests;
 
 /// <summary>A client that knows only the specification of A2A 1.0, whose sections the tests name.</summary>
-public sealed class A_general_A2A_client(Desk desk)
+public sealed class A_general_A2A_client(ChatApplication desk)
 {
     private const string Route = "agents/plain/a2a/";
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Api.Tests;
 
 [Trait("tier", "ci")]
-public sealed class A_generated_client(Desk desk)
+public sealed class A_generated_client(ChatApplication desk)
 {
     private const string Pydantic = """
         import json, pydantic

@@ -1,7 +1,7 @@
 namespace Coordination.Api.Tests;
 
 [Trait("tier", "ci")]
-public sealed class A_shop_s_chat(Desk desk, ChatPage page, A_shop_s_chat.SecondTab second)
+public sealed class A_shop_s_chat(ChatApplication desk, ChatPage page, A_shop_s_chat.SecondTab second)
     : IClassFixture<ChatPage>,
         IClassFixture<A_shop_s_chat.SecondTab>
 {

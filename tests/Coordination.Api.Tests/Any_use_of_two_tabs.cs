@@ -4,7 +4,7 @@ using Coordination.Gateway.Tests;
 namespace Coordination.Api.Tests;
 
 [Trait("tier", "ci"), Trait("kind", "counterexample")]
-public sealed class Any_use_of_two_tabs(Desk desk)
+public sealed class Any_use_of_two_tabs(ChatApplication desk)
 {
     private const int Trials = 10;
 

@@ -6,7 +6,7 @@ namespace Coordination.Api.Tests;
 /// <summary>The class <c>Chat</c> of the AI SDK, which <c>useChat</c> wraps, in a Node.js process.</summary>
 public sealed class ChatPage : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     internal static readonly string Clients = Path.Combine(ManualBlock.Root, "tests", "Coordination.Api.Tests", "clients");
 
     private readonly Process node;
@@ -30,7 +30,7 @@ public sealed class ChatPage : IDisposable
         var line = JsonSerializer.SerializeToNode(values ?? new object())!;
         line["command"] = command;
         await node.StandardInput.WriteLineAsync(line.ToJsonString());
-        var shown = await node.StandardOutput.ReadLineAsync().WaitAsync(Patience);
+        var shown = await node.StandardOutput.ReadLineAsync().WaitAsync(MaxWait);
         return JsonSerializer.Deserialize<Shown>(shown.ShouldNotBeNull("Node.js has exited."), JsonSerializerOptions.Web)!;
     }
 

@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Api.Tests;
 
-public sealed class The_edges_of_a_request(Desk desk, Shop shop)
+public sealed class The_edges_of_a_request(ChatApplication desk, Shop shop)
 {
     private static readonly (string, string) Key = ("Idempotency-Key", "k 1");
 

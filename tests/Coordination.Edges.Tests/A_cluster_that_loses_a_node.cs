@@ -53,12 +53,12 @@ public sealed class A_cluster_that_loses_a_node
     {
         var ct = TestContext.Current.CancellationToken;
         var database = await (await TestServers.Postgres(ct)).NewDatabaseAsync(ct: ct);
-        await using var desk = await Desk.OpenAsync(cluster.Amqp, database, heartbeat: TimeSpan.FromSeconds(5));
+        await using var desk = await EndpointHost.OpenAsync(cluster.Amqp, database, heartbeat: TimeSpan.FromSeconds(5));
         await using var load = new Load(desk);
-        await Eventually.Until(async () => await desk.EffectCountAsync() >= 100, Desk.Soon, "messages to flow", ct);
+        await Eventually.Until(async () => await desk.EffectCountAsync() >= 100, EndpointHost.Soon, "messages to flow", ct);
 
         // Aimed at the leader: the node that every message of this queue goes through.
-        var leader = await cluster.LeaderAsync(Desk.Endpoint);
+        var leader = await cluster.LeaderAsync(EndpointHost.Endpoint);
         await fault(leader);
 
         var atReturn = await desk.EffectCountAsync();

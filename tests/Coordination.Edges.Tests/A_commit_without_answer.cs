@@ -14,7 +14,7 @@ public sealed class A_commit_without_answer : IAsyncLifetime
     private const string Answers = "edge-answers";
     private const int Cuts = 12;
     private TcpProxy proxy = null!;
-    private Desk desk = null!;
+    private EndpointHost desk = null!;
     private Letters letters = null!;
 
     public async ValueTask InitializeAsync()
@@ -30,7 +30,7 @@ public sealed class A_commit_without_answer : IAsyncLifetime
             Port = proxy.Port,
             MaxAutoPrepare = 0,
         };
-        desk = await Desk.OpenAsync(broker.ToString(), through.ConnectionString);
+        desk = await EndpointHost.OpenAsync(broker.ToString(), through.ConnectionString);
         letters = await Letters.OpenAsync(broker);
         await letters.DeclareAsync(Answers);
         await letters.BindAsync(Answers);
@@ -104,16 +104,16 @@ public sealed class A_commit_without_answer : IAsyncLifetime
         await Should.ThrowAsync<NpgsqlException>(() => desk.AcceptAsync(message));
         await desk.AcceptAsync(message);
 
-        await Eventually.Until(async () => await desk.EffectCountAsync() >= 1, Desk.Soon, "the effect", ct);
+        await Eventually.Until(async () => await desk.EffectCountAsync() >= 1, EndpointHost.Soon, "the effect", ct);
         await Eventually.Until(
             async () => (await desk.QueryAsync("SELECT count(*)::int FROM coordination.outbox", row => row.GetInt32(0)))[0] == 0,
-            Desk.Soon,
+            EndpointHost.Soon,
             "an empty outbox",
             ct
         );
         await Eventually.Until(
             () => desk.Get<PersistenceMetrics>().DuplicateTotal == (arrived ? 1 : 0),
-            Desk.Soon,
+            EndpointHost.Soon,
             "the second copy to be counted",
             ct
         );

@@ -61,7 +61,7 @@ public sealed class A_connection_that_was_closed_while_idle : IAsyncLifetime
             var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             proxy.OnRequest = _ => sent.TrySetResult();
             var calling = call();
-            await sent.Task.WaitAsync(Desk.Soon, Ct);
+            await sent.Task.WaitAsync(EndpointHost.Soon, Ct);
             proxy.Resume();
             await calling;
         }
@@ -123,7 +123,7 @@ public sealed class A_connection_that_was_closed_while_idle : IAsyncLifetime
 
         await Eventually.Until(
             async () => await StoreClient.AskAsync(database, $"SELECT count(*) {Sessions}") is 0L,
-            Desk.Soon,
+            EndpointHost.Soon,
             "the sessions to end",
             Ct
         );

@@ -19,10 +19,10 @@ public sealed class A_database_that_fails_over
         var ct = TestContext.Current.CancellationToken;
         var broker = await (await TestServers.Rabbit(ct)).NewVirtualHostAsync(ct);
         await using var pair = await PostgresPair.StartAsync(ct);
-        await using var desk = await Desk.OpenAsync(broker.ToString(), pair.ConnectionString);
+        await using var desk = await EndpointHost.OpenAsync(broker.ToString(), pair.ConnectionString);
         await using var named = await OneName.OpenAsync(pair, ct);
         await using var load = new Load(desk);
-        await Eventually.Until(async () => await desk.EffectCountAsync() >= 100, Desk.Soon, "messages to flow", ct);
+        await Eventually.Until(async () => await desk.EffectCountAsync() >= 100, EndpointHost.Soon, "messages to flow", ct);
 
         var clock = Stopwatch.StartNew();
         named.Name.Cut();
@@ -36,7 +36,7 @@ public sealed class A_database_that_fails_over
         var left = await CountAsync(pair.First, ct);
         // New connections of this process, and a process that is started now and knows of nothing.
         await EndSessionsAsync(pair.Second, ct);
-        await using var second = await Desk.OpenAsync(broker.ToString(), pair.ConnectionString);
+        await using var second = await EndpointHost.OpenAsync(broker.ToString(), pair.ConnectionString);
         var mark = load.Accepted.Count;
         await Eventually.Until(() => load.Accepted.Count >= mark + 200, TimeSpan.FromSeconds(60), "more work", ct);
         await using (var another = new Load(second))
@@ -110,7 +110,7 @@ public sealed class A_database_that_fails_over
     }
 
     /// <summary>Processes that know the primary by one name, as a managed service provides it. They have a database of their own.</summary>
-    private sealed class OneName(PostgresPair pair, TcpProxy name, Desk desk, string address) : IAsyncDisposable
+    private sealed class OneName(PostgresPair pair, TcpProxy name, EndpointHost desk, string address) : IAsyncDisposable
     {
         public TcpProxy Name => name;
 
@@ -122,7 +122,12 @@ public sealed class A_database_that_fails_over
             var name = new TcpProxy(settings.Host!, settings.Port);
             settings.Port = name.Port;
             var broker = await (await TestServers.Rabbit(ct)).NewVirtualHostAsync(ct);
-            return new OneName(pair, name, await Desk.OpenAsync(broker.ToString(), settings.ConnectionString), settings.ConnectionString);
+            return new OneName(
+                pair,
+                name,
+                await EndpointHost.OpenAsync(broker.ToString(), settings.ConnectionString),
+                settings.ConnectionString
+            );
         }
 
         public async Task Leaves_the_standby_when_the_name_does(CancellationToken ct)

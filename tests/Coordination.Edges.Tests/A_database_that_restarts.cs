@@ -19,9 +19,9 @@ public sealed class A_database_that_restarts
         var ct = TestContext.Current.CancellationToken;
         var broker = await (await TestServers.Rabbit(ct)).NewVirtualHostAsync(ct);
         await using var postgres = await TestServers.StartDedicatedPostgresAsync(ct);
-        await using var desk = await Desk.OpenAsync(broker.ToString(), await postgres.NewDatabaseAsync(ct: ct));
+        await using var desk = await EndpointHost.OpenAsync(broker.ToString(), await postgres.NewDatabaseAsync(ct: ct));
         await using var load = new Load(desk);
-        await Eventually.Until(async () => await desk.EffectCountAsync() >= 100, Desk.Soon, "messages to flow", ct);
+        await Eventually.Until(async () => await desk.EffectCountAsync() >= 100, EndpointHost.Soon, "messages to flow", ct);
 
         await (how == "killed" ? postgres.KillAsync(ct) : postgres.StopAsync(ct));
         await postgres.StartAsync(ct);

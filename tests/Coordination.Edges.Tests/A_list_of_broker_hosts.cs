@@ -18,11 +18,11 @@ public sealed class A_list_of_broker_hosts
         await using var node = new TcpProxy(broker.Host, broker.Port, IPAddress.IPv6Loopback);
         away.Cut();
         var address = $"amqp://{broker.UserInfo}@[::1]:{away.Port},[::1]:{node.Port}{broker.AbsolutePath}";
-        await using var desk = await Desk.OpenAsync(address, database);
+        await using var desk = await EndpointHost.OpenAsync(address, database);
 
         await desk.AcceptAsync(desk.Message(Guid.CreateVersion7()));
 
-        await Eventually.Until(async () => await desk.EffectCountAsync() == 1, Desk.Soon, "the message to be handled", ct);
+        await Eventually.Until(async () => await desk.EffectCountAsync() == 1, EndpointHost.Soon, "the message to be handled", ct);
     }
 
     [Fact]
@@ -35,14 +35,19 @@ public sealed class A_list_of_broker_hosts
         var user = await rabbit.NewUserAsync(broker, "desk", configure: ".*", write: ".*", read: ".*", ct);
         var password = user.UserInfo.Split(':')[1];
         var address = $"amqp://{user.UserInfo}@127.0.0.1:{FreePort.Next()},127.0.0.1:{broker.Port}{broker.AbsolutePath}";
-        await using var desk = await Desk.OpenAsync(address, database);
+        await using var desk = await EndpointHost.OpenAsync(address, database);
         var run = Guid.CreateVersion7();
 
         await desk.AcceptAsync(desk.Message(run));
-        await Eventually.Until(async () => (await desk.EffectsAsync()).ContainsKey(run), Desk.Soon, "the message to be handled", ct);
+        await Eventually.Until(
+            async () => (await desk.EffectsAsync()).ContainsKey(run),
+            EndpointHost.Soon,
+            "the message to be handled",
+            ct
+        );
         // Now the broker throws the user out: what is logged about lost and refused connections counts too.
         await rabbit.RemoveUserAsync(user, ct);
-        await Eventually.Until(() => !desk.Get<IOutboxSender>().IsReady, Desk.Soon, "the connection to be lost", ct);
+        await Eventually.Until(() => !desk.Get<IOutboxSender>().IsReady, EndpointHost.Soon, "the connection to be lost", ct);
 
         desk.Log.Lines.ShouldNotContain(line => line.Contains(password, StringComparison.Ordinal));
     }

@@ -25,13 +25,18 @@ public sealed class A_queue_that_answers_nothing(OwnBroker own) : IClassFixture<
         await TellAsync(broker, Silent, "suspend");
 
         await desk.AcceptAsync(Enumerable.Range(0, waiting).Select(_ => desk.Message(Guid.CreateVersion7(), Silent)));
-        await Eventually.Until(async () => await LeftAsync(desk, "last_error LIKE '%no confirmation%'") > 0, Desk.Soon, "a try to end", Ct);
+        await Eventually.Until(
+            async () => await LeftAsync(desk, "last_error LIKE '%no confirmation%'") > 0,
+            EndpointHost.Soon,
+            "a try to end",
+            Ct
+        );
         await desk.AcceptAsync(Enumerable.Range(0, 20).Select(_ => desk.Message(Guid.CreateVersion7())));
 
         // The channel of the silent queue hangs for 65 s with each message.
-        await Eventually.Until(async () => await desk.EffectCountAsync() == 20, Desk.Soon, "the others to be handled", Ct);
+        await Eventually.Until(async () => await desk.EffectCountAsync() == 20, EndpointHost.Soon, "the others to be handled", Ct);
         await TellAsync(broker, Silent, "resume");
-        await Eventually.Until(async () => await LeftAsync(desk, "true") == 0, 2 * Desk.Soon, "all to leave", Ct);
+        await Eventually.Until(async () => await LeftAsync(desk, "true") == 0, 2 * EndpointHost.Soon, "all to leave", Ct);
         (await letters.CountAsync(Silent)).ShouldBeGreaterThanOrEqualTo((uint)waiting);
         (await desk.ParkedAsync()).ShouldBeEmpty();
     }
@@ -41,24 +46,24 @@ public sealed class A_queue_that_answers_nothing(OwnBroker own) : IClassFixture<
     {
         var broker = await own.Server.NewVirtualHostAsync(Ct);
         var desk = await OpenAsync(broker);
-        await TellAsync(broker, Desk.Endpoint, "suspend");
+        await TellAsync(broker, EndpointHost.Endpoint, "suspend");
 
         var stopping = Stopwatch.StartNew();
         await desk.DisposeAsync();
 
         // A container is killed 30 s after it was asked to stop.
         stopping.Elapsed.ShouldBeLessThan(TimeSpan.FromSeconds(15));
-        await TellAsync(broker, Desk.Endpoint, "resume");
+        await TellAsync(broker, EndpointHost.Endpoint, "resume");
     }
 
-    private static async Task<Desk> OpenAsync(Uri broker)
+    private static async Task<EndpointHost> OpenAsync(Uri broker)
     {
-        var desk = await Desk.OpenAsync(broker.ToString(), await (await TestServers.Postgres(Ct)).NewInstallationAsync(Ct));
-        await Eventually.Until(() => Desk.IsConsumedAsync(broker, Ct), Desk.Soon, "the endpoint to receive", Ct);
+        var desk = await EndpointHost.OpenAsync(broker.ToString(), await (await TestServers.Postgres(Ct)).NewInstallationAsync(Ct));
+        await Eventually.Until(() => EndpointHost.IsConsumedAsync(broker, Ct), EndpointHost.Soon, "the endpoint to receive", Ct);
         return desk;
     }
 
-    private static async Task<int> LeftAsync(Desk desk, string condition) =>
+    private static async Task<int> LeftAsync(EndpointHost desk, string condition) =>
         (await desk.QueryAsync($"SELECT count(*)::int FROM coordination.outbox WHERE {condition}", row => row.GetInt32(0)))[0];
 
     /// <summary>Suspends or resumes the broker's process of a quorum queue.</summary>

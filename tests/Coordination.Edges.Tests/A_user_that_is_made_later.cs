@@ -28,7 +28,7 @@ public sealed class A_user_that_is_made_later
         await program.StartAsync(ct);
         await Eventually.Until(
             () => log.Lines.Any(line => line.Contains("ACCESS_REFUSED", StringComparison.Ordinal)),
-            Desk.Soon,
+            EndpointHost.Soon,
             "the program to be refused",
             ct
         );

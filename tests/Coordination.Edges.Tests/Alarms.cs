@@ -25,7 +25,7 @@ public sealed class Alarms(OwnBroker own) : IClassFixture<OwnBroker>
         var rabbit = own.Server;
         var broker = await rabbit.NewVirtualHostAsync(ct);
         var database = await (await TestServers.Postgres(ct)).NewInstallationAsync(ct);
-        await using var desk = await Desk.OpenAsync(broker.ToString(), database);
+        await using var desk = await EndpointHost.OpenAsync(broker.ToString(), database);
         await using var letters = await Letters.OpenAsync(broker);
         await letters.DeclareAsync(Answers);
         await letters.BindAsync(Answers);
@@ -47,7 +47,7 @@ public sealed class Alarms(OwnBroker own) : IClassFixture<OwnBroker>
             var before = await HandledIn(desk, pace, Window, ct);
             before.ShouldBeGreaterThan(0);
             await rabbit.Ctl(setting, alarm);
-            await Eventually.Until(() => rabbit.HasAlarmAsync(ct), Desk.Soon, $"the {what} alarm", ct);
+            await Eventually.Until(() => rabbit.HasAlarmAsync(ct), EndpointHost.Soon, $"the {what} alarm", ct);
             var handling = HandledIn(desk, pace, Window, ct);
             longest = await AcceptMeanwhileAsync(desk, accepted, handling, ct);
             var during = await handling;
@@ -98,7 +98,7 @@ public sealed class Alarms(OwnBroker own) : IClassFixture<OwnBroker>
         var rabbit = own.Server;
         var broker = await rabbit.NewVirtualHostAsync(ct);
         var database = await (await TestServers.Postgres(ct)).NewInstallationAsync(ct);
-        await using var desk = await Desk.OpenAsync(
+        await using var desk = await EndpointHost.OpenAsync(
             broker.ToString(),
             database,
             outbox: options =>
@@ -111,7 +111,7 @@ public sealed class Alarms(OwnBroker own) : IClassFixture<OwnBroker>
         );
         var runs = Enumerable.Range(0, 50).Select(_ => Guid.CreateVersion7()).ToList();
         await rabbit.Ctl("set_vm_memory_high_watermark", "0.00001");
-        await Eventually.Until(() => rabbit.HasAlarmAsync(ct), Desk.Soon, "the alarm", ct);
+        await Eventually.Until(() => rabbit.HasAlarmAsync(ct), EndpointHost.Soon, "the alarm", ct);
 
         await desk.AcceptAsync(runs.Select(run => desk.Message(run)));
         var clock = Stopwatch.StartNew();
@@ -120,13 +120,13 @@ public sealed class Alarms(OwnBroker own) : IClassFixture<OwnBroker>
         await rabbit.Ctl("set_vm_memory_high_watermark", "0.6");
 
         parked.ShouldBeEmpty();
-        await Eventually.Until(async () => await desk.EffectCountAsync() >= runs.Count, Desk.Soon, "everything to be handled", ct);
+        await Eventually.Until(async () => await desk.EffectCountAsync() >= runs.Count, EndpointHost.Soon, "everything to be handled", ct);
         (await desk.EffectsAsync()).Values.ShouldAllBe(count => count == 1);
         (await desk.ParkedAsync()).ShouldBeEmpty();
     }
 
     /// <summary>Takes new work at a steady rate until the window is over; returns the longest time that one took.</summary>
-    private static async Task<TimeSpan> AcceptMeanwhileAsync(Desk desk, List<Guid> accepted, Task handling, CancellationToken ct)
+    private static async Task<TimeSpan> AcceptMeanwhileAsync(EndpointHost desk, List<Guid> accepted, Task handling, CancellationToken ct)
     {
         var (clock, longest) = (new Stopwatch(), TimeSpan.Zero);
         using var rhythm = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
@@ -142,7 +142,7 @@ public sealed class Alarms(OwnBroker own) : IClassFixture<OwnBroker>
         return longest;
     }
 
-    private static async Task<int> HandledIn(Desk desk, Pace pace, TimeSpan window, CancellationToken ct)
+    private static async Task<int> HandledIn(EndpointHost desk, Pace pace, TimeSpan window, CancellationToken ct)
     {
         var begin = await desk.EffectCountAsync();
         await pace.LetThroughAsync(window, ct);

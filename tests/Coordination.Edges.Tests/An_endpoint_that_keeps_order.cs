@@ -21,7 +21,12 @@ public sealed class An_endpoint_that_keeps_order
         {
             await using var desk = await OpenAsync(broker, database);
             desk.Does(_ => Task.Delay(5, Ct));
-            await Eventually.Until(async () => desk.Runs >= 10 || await desk.EffectCountAsync() == sent.Length, Desk.Soon, "work", Ct);
+            await Eventually.Until(
+                async () => desk.Runs >= 10 || await desk.EffectCountAsync() == sent.Length,
+                EndpointHost.Soon,
+                "work",
+                Ct
+            );
         }
 
         await using var last = await OpenAsync(broker, database);
@@ -51,20 +56,25 @@ public sealed class An_endpoint_that_keeps_order
     {
         var (broker, database, _) = await BacklogAsync(0);
         var (begun, ends) = (new TaskCompletionSource(), new TaskCompletionSource());
-        var desk = await Desk.OpenAsync(
+        var desk = await EndpointHost.OpenAsync(
             broker.ToString(),
             database,
             backbone => backbone.AddEndpoint("edge-slow", (_, endpoint) => endpoint.Consumer(() => new Slow(begun, ends.Task))),
             oneAtATime: true
         );
         await desk.AcceptAsync(desk.Message(Guid.NewGuid(), "edge-slow"));
-        await begun.Task.WaitAsync(Desk.Soon, Ct);
-        await Eventually.Until(() => Desk.IsConsumedAsync(broker, Ct), Desk.Soon, "the endpoint to receive", Ct);
+        await begun.Task.WaitAsync(EndpointHost.Soon, Ct);
+        await Eventually.Until(() => EndpointHost.IsConsumedAsync(broker, Ct), EndpointHost.Soon, "the endpoint to receive", Ct);
 
         var stopping = desk.DisposeAsync();
 
         // A handler has 20 s to end.
-        await Eventually.Until(async () => !await Desk.IsConsumedAsync(broker, Ct), TimeSpan.FromSeconds(15), "the queue to be left", Ct);
+        await Eventually.Until(
+            async () => !await EndpointHost.IsConsumedAsync(broker, Ct),
+            TimeSpan.FromSeconds(15),
+            "the queue to be left",
+            Ct
+        );
         ends.SetResult();
         await stopping;
     }
@@ -78,11 +88,11 @@ public sealed class An_endpoint_that_keeps_order
         desk.Does(_ => ends.Task);
         Guid[] sent = [.. Enumerable.Range(0, 100).Select(_ => Guid.NewGuid())];
         await PutAsync(broker, sent);
-        await Eventually.Until(() => desk.Runs == 1, Desk.Soon, "the first to begin", Ct);
+        await Eventually.Until(() => desk.Runs == 1, EndpointHost.Soon, "the first to begin", Ct);
 
         var stopping = desk.DisposeAsync();
         await using var letters = await Letters.OpenAsync(broker);
-        await Eventually.Until(async () => await letters.CountAsync(Desk.Endpoint) == 99, TimeSpan.FromSeconds(15), "the rest", Ct);
+        await Eventually.Until(async () => await letters.CountAsync(EndpointHost.Endpoint) == 99, TimeSpan.FromSeconds(15), "the rest", Ct);
         ends.SetResult();
         await stopping;
 
@@ -99,7 +109,8 @@ public sealed class An_endpoint_that_keeps_order
         }
     }
 
-    private static Task<Desk> OpenAsync(Uri broker, string database) => Desk.OpenAsync(broker.ToString(), database, oneAtATime: true);
+    private static Task<EndpointHost> OpenAsync(Uri broker, string database) =>
+        EndpointHost.OpenAsync(broker.ToString(), database, oneAtATime: true);
 
     private static async Task<(Uri Broker, string Database, Guid[] Sent)> BacklogAsync(int messages)
     {
@@ -107,7 +118,7 @@ public sealed class An_endpoint_that_keeps_order
         var database = await (await TestServers.Postgres(Ct)).NewInstallationAsync(Ct);
         await using (await OpenAsync(broker, database))
         {
-            await Eventually.Until(() => Desk.IsConsumedAsync(broker, Ct), Desk.Soon, "the queue", Ct);
+            await Eventually.Until(() => EndpointHost.IsConsumedAsync(broker, Ct), EndpointHost.Soon, "the queue", Ct);
         }
 
         Guid[] sent = [.. Enumerable.Range(0, messages).Select(_ => Guid.NewGuid())];
@@ -125,9 +136,9 @@ public sealed class An_endpoint_that_keeps_order
     }
 
     /// <summary>The places of the messages among those sent, in the order of their effects.</summary>
-    private static async Task<int[]> AppliedAsync(Desk desk, Guid[] sent)
+    private static async Task<int[]> AppliedAsync(EndpointHost desk, Guid[] sent)
     {
-        await Eventually.Until(async () => await desk.EffectCountAsync() >= sent.Length, 2 * Desk.Soon, "all to be handled", Ct);
+        await Eventually.Until(async () => await desk.EffectCountAsync() >= sent.Length, 2 * EndpointHost.Soon, "all to be handled", Ct);
         return [.. await desk.QueryAsync("SELECT run FROM effects ORDER BY id", row => Array.IndexOf(sent, row.GetGuid(0)))];
     }
 }

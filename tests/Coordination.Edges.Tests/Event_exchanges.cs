@@ -46,7 +46,7 @@ public sealed class Event_exchanges : IAsyncLifetime
         // As MassTransit declares it.
         await channel.ExchangeDeclareAsync(Own[1], ExchangeType.Fanout, durable: true, cancellationToken: Ct);
         await host.AcceptAsync(Event(host, Own[0]));
-        await Eventually.Until(async () => await channel.MessageCountAsync(queue, Ct) == 1, Desk.Soon, "the event", Ct);
+        await Eventually.Until(async () => await channel.MessageCountAsync(queue, Ct) == 1, EndpointHost.Soon, "the event", Ct);
     }
 
     [Fact]
@@ -56,7 +56,12 @@ public sealed class Event_exchanges : IAsyncLifetime
 
         await host.AcceptAsync(Event(host, Own[0]), host.Message(Guid.CreateVersion7(), Wire.RunsEndpoint));
 
-        await Eventually.Until(async () => await host.EffectCountAsync() == 1 && await IsSentAsync(host), Desk.Soon, "both to be sent", Ct);
+        await Eventually.Until(
+            async () => await host.EffectCountAsync() == 1 && await IsSentAsync(host),
+            EndpointHost.Soon,
+            "both to be sent",
+            Ct
+        );
         (await host.ParkedAsync()).ShouldBeEmpty();
         host.Log.Lines.Count(line => line.Contains("may not declare", StringComparison.Ordinal)).ShouldBe(1);
     }
@@ -68,29 +73,34 @@ public sealed class Event_exchanges : IAsyncLifetime
         await letters.DeclareAsync(Own[0]);
         await letters.BindAsync(Own[0]);
         var agent = await ShippedRights.NewUserAsync(rabbit, broker, ShippedRights.Agent, Ct);
-        await using var worker = await Desk.OpenAsync(agent.ToString(), database, outbox: o => o.MaxAttempts = 1, endpoint: "agent-edge");
+        await using var worker = await EndpointHost.OpenAsync(
+            agent.ToString(),
+            database,
+            outbox: o => o.MaxAttempts = 1,
+            endpoint: "agent-edge"
+        );
 
         await worker.AcceptAsync(Event(worker, Own[0]));
         await Eventually.Until(
             async () => (await worker.QueryAsync("SELECT 1 FROM coordination.outbox WHERE last_error IS NULL", _ => true)).Count == 0,
-            Desk.Soon,
+            EndpointHost.Soon,
             "the refusal",
             Ct
         );
 
         (await worker.ParkedAsync()).ShouldBeEmpty();
         await using var host = await HostAsync(broker);
-        await Eventually.Until(async () => await letters.CountAsync(Own[0]) == 1, Desk.Soon, "the event", Ct);
+        await Eventually.Until(async () => await letters.CountAsync(Own[0]) == 1, EndpointHost.Soon, "the event", Ct);
     }
 
-    private Task<Desk> HostAsync(Uri address) => Desk.OpenAsync(address.ToString(), database, endpoint: Wire.RunsEndpoint);
+    private Task<EndpointHost> HostAsync(Uri address) => EndpointHost.OpenAsync(address.ToString(), database, endpoint: Wire.RunsEndpoint);
 
-    private static OutgoingMessage Event(Desk desk, string exchange) =>
+    private static OutgoingMessage Event(EndpointHost desk, string exchange) =>
         desk.Message(Guid.CreateVersion7(), exchange) with
         {
             Mandatory = false,
         };
 
-    private static async Task<bool> IsSentAsync(Desk desk) =>
+    private static async Task<bool> IsSentAsync(EndpointHost desk) =>
         (await desk.QueryAsync("SELECT 1 FROM coordination.outbox", _ => true)).Count == 0;
 }

@@ -11,10 +11,15 @@ public sealed class Failing_handlers
     [Fact]
     public async Task Tell_nobody_what_their_exception_said()
     {
-        var (desk, broker) = await Desk.OpenAsync();
+        var (desk, broker) = await EndpointHost.OpenAsync();
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
-        string[] listening = ["MassTransit:Fault", "MassTransit:Fault--Coordination.Contracts.V1:StepProgress--", Desk.Endpoint + "_error"];
+        string[] listening =
+        [
+            "MassTransit:Fault",
+            "MassTransit:Fault--Coordination.Contracts.V1:StepProgress--",
+            EndpointHost.Endpoint + "_error",
+        ];
         desk.Does(_ => throw new InvalidOperationException(Secret, new TimeoutException(Secret)));
         var run = Guid.CreateVersion7();
 

@@ -41,7 +41,7 @@ public sealed class Forged_addresses
     [MemberData(nameof(Addresses))]
     public async Task In_a_header_cost_no_run_and_nothing_is_sent_or_made(string header, string address)
     {
-        var (desk, broker) = await Desk.OpenAsync();
+        var (desk, broker) = await EndpointHost.OpenAsync();
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
         await letters.DeclareAsync(Victim);
@@ -62,7 +62,7 @@ public sealed class Forged_addresses
     [Fact]
     public async Task In_the_reply_to_property_cost_no_run()
     {
-        var (desk, broker) = await Desk.OpenAsync();
+        var (desk, broker) = await EndpointHost.OpenAsync();
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
         await letters.DeclareAsync(Victim);
@@ -84,7 +84,7 @@ public sealed class Forged_addresses
     [InlineData("")]
     public async Task In_a_body_that_is_an_envelope_too_cost_no_run(string contentType)
     {
-        var (desk, broker) = await Desk.OpenAsync();
+        var (desk, broker) = await EndpointHost.OpenAsync();
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
         await letters.DeclareAsync(Victim);
@@ -117,7 +117,7 @@ public sealed class Forged_addresses
     [Fact]
     public async Task Are_parked_once_among_a_hundred_healthy_messages_which_run_once_each()
     {
-        var (desk, broker) = await Desk.OpenAsync();
+        var (desk, broker) = await EndpointHost.OpenAsync();
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
 
@@ -134,9 +134,9 @@ public sealed class Forged_addresses
         var rabbit = await TestServers.Rabbit(ct);
         var broker = await rabbit.NewVirtualHostAsync(ct);
         var database = await (await TestServers.Postgres(ct)).NewInstallationAsync(ct);
-        var own = $"^{Desk.Endpoint}$";
+        var own = $"^{EndpointHost.Endpoint}$";
         var user = await rabbit.NewUserAsync(broker, "desk", configure: own, write: own, read: own, ct);
-        await using var desk = await Desk.OpenAsync(user.ToString(), database);
+        await using var desk = await EndpointHost.OpenAsync(user.ToString(), database);
         await using var letters = await Letters.OpenAsync(broker);
         await letters.DeclareAsync(Victim);
 
@@ -162,9 +162,9 @@ public sealed class Forged_addresses
         }
     }
 
-    private static async Task HandledAsync(Desk desk)
+    private static async Task HandledAsync(EndpointHost desk)
     {
-        await Eventually.Until(async () => await desk.EffectCountAsync() >= 100, Desk.Soon, "the healthy messages to be handled");
+        await Eventually.Until(async () => await desk.EffectCountAsync() >= 100, EndpointHost.Soon, "the healthy messages to be handled");
         await desk.OneParkedAsync();
         desk.Runs.ShouldBe(100);
         (await desk.EffectsAsync()).Values.ShouldAllBe(count => count == 1);

@@ -21,7 +21,7 @@ public sealed class Full_queues
     public async Task Lose_nothing_and_hold_up_nobody_else()
     {
         var ct = TestContext.Current.CancellationToken;
-        var (desk, broker) = await Desk.OpenAsync();
+        var (desk, broker) = await EndpointHost.OpenAsync();
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
         await letters.DeclareAsync(
@@ -39,11 +39,11 @@ public sealed class Full_queues
 
         // The bound is a soft one: what is on its way when the queue fills up still gets in. So first fill it.
         await desk.AcceptAsync(blocked.Take(2 * Bound).Select(run => desk.Message(run, Full)));
-        await Eventually.Until(async () => await letters.CountAsync(Full) >= Bound, Desk.Soon, "a full queue", ct);
+        await Eventually.Until(async () => await letters.CountAsync(Full) >= Bound, EndpointHost.Soon, "a full queue", ct);
         await desk.AcceptAsync(blocked.Skip(2 * Bound).Select(run => desk.Message(run, Full)));
         await Eventually.Until(
             async () => (await ReasonsAsync(desk)).Any(reason => reason.Contains("full", StringComparison.Ordinal)),
-            Desk.Soon,
+            EndpointHost.Soon,
             "a first refusal with its reason",
             ct
         );
@@ -70,12 +70,12 @@ public sealed class Full_queues
             ct
         );
         (await desk.ParkedAsync()).ShouldBeEmpty();
-        await Eventually.Until(async () => await PendingAsync(desk) == 0, Desk.Soon, "an empty outbox", ct);
+        await Eventually.Until(async () => await PendingAsync(desk) == 0, EndpointHost.Soon, "an empty outbox", ct);
         (await desk.EffectsAsync()).Values.ShouldAllBe(count => count == 1);
     }
 
     /// <summary>The time 200 messages to the desk's own endpoint take from their acceptance to the last effect.</summary>
-    private static async Task<TimeSpan> PaceAsync(Desk desk)
+    private static async Task<TimeSpan> PaceAsync(EndpointHost desk)
     {
         var runs = Ids(200);
         var clock = Stopwatch.StartNew();
@@ -90,7 +90,7 @@ public sealed class Full_queues
                 var effects = await desk.EffectsAsync();
                 return runs.All(effects.ContainsKey);
             },
-            Desk.Soon,
+            EndpointHost.Soon,
             "messages to another place"
         );
         return clock.Elapsed;
@@ -98,9 +98,9 @@ public sealed class Full_queues
 
     private static List<Guid> Ids(int count) => [.. Enumerable.Range(0, count).Select(_ => Guid.CreateVersion7())];
 
-    private static Task<IReadOnlyList<string>> ReasonsAsync(Desk desk) =>
+    private static Task<IReadOnlyList<string>> ReasonsAsync(EndpointHost desk) =>
         desk.QueryAsync("SELECT last_error FROM coordination.outbox WHERE last_error IS NOT NULL", row => row.GetString(0));
 
-    private static async Task<int> PendingAsync(Desk desk) =>
+    private static async Task<int> PendingAsync(EndpointHost desk) =>
         (await desk.QueryAsync("SELECT count(*)::int FROM coordination.outbox", row => row.GetInt32(0)))[0];
 }

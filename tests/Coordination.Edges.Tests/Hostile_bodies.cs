@@ -42,7 +42,7 @@ public sealed class Hostile_bodies
     [Trait("req", "CTR-01")]
     public async Task Never_reach_a_handler(string what, string body)
     {
-        var (desk, broker) = await Desk.OpenAsync();
+        var (desk, broker) = await EndpointHost.OpenAsync();
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
         var healthy = Guid.CreateVersion7();
@@ -50,7 +50,7 @@ public sealed class Hostile_bodies
         await letters.PutAsync(Guid.CreateVersion7(), body: body);
         await letters.PutAsync(healthy);
 
-        await Eventually.Until(async () => (await desk.EffectsAsync()).ContainsKey(healthy), Desk.Soon, "the neighbour of " + what);
+        await Eventually.Until(async () => (await desk.EffectsAsync()).ContainsKey(healthy), EndpointHost.Soon, "the neighbour of " + what);
         var parked = await desk.OneParkedAsync();
         parked.Reason.ShouldBeOneOf(ReasonCode.ContractInvalid, ReasonCode.UnknownField);
         parked.Message.Body.ShouldBe(Encoding.UTF8.GetBytes(body));
@@ -64,7 +64,7 @@ public sealed class Hostile_bodies
     [InlineData("run.completed.v1")]
     public async Task Of_a_type_that_is_not_taken_never_reach_a_handler(string contract)
     {
-        var (desk, broker) = await Desk.OpenAsync();
+        var (desk, broker) = await EndpointHost.OpenAsync();
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
 
@@ -81,7 +81,7 @@ public sealed class Hostile_bodies
     [Fact]
     public async Task Without_any_header_never_reach_a_handler()
     {
-        var (desk, broker) = await Desk.OpenAsync();
+        var (desk, broker) = await EndpointHost.OpenAsync();
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
 
@@ -103,7 +103,7 @@ public sealed class Hostile_bodies
     [Fact]
     public async Task Of_twenty_megabytes_are_refused_by_the_broker()
     {
-        var (desk, broker) = await Desk.OpenAsync();
+        var (desk, broker) = await EndpointHost.OpenAsync();
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
         await using var neighbour = await Letters.OpenAsync(broker);
@@ -115,7 +115,7 @@ public sealed class Hostile_bodies
         await neighbour.PutAsync(healthy);
 
         refused.ShutdownReason!.ReplyText.ShouldContain("larger than configured max size");
-        await Eventually.Until(async () => (await desk.EffectsAsync()).ContainsKey(healthy), Desk.Soon, "the neighbour");
+        await Eventually.Until(async () => (await desk.EffectsAsync()).ContainsKey(healthy), EndpointHost.Soon, "the neighbour");
         (await desk.ParkedAsync()).ShouldBeEmpty();
         desk.Runs.ShouldBe(1);
     }
@@ -124,7 +124,7 @@ public sealed class Hostile_bodies
     [Fact]
     public async Task Of_fifteen_megabytes_are_parked_and_cost_no_run()
     {
-        var (desk, broker) = await Desk.OpenAsync();
+        var (desk, broker) = await EndpointHost.OpenAsync();
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
         var healthy = Guid.CreateVersion7();
@@ -133,7 +133,7 @@ public sealed class Hostile_bodies
         await letters.PutAsync(healthy);
 
         (await desk.OneParkedAsync()).Message.Body.Length.ShouldBe(15_000_000);
-        await Eventually.Until(async () => (await desk.EffectsAsync()).ContainsKey(healthy), Desk.Soon, "its neighbour");
+        await Eventually.Until(async () => (await desk.EffectsAsync()).ContainsKey(healthy), EndpointHost.Soon, "its neighbour");
         desk.Runs.ShouldBe(1);
     }
 }

@@ -64,7 +64,14 @@ internal sealed class Letters : IAsyncDisposable
     {
         var properties = Properties(run);
         change?.Invoke(properties);
-        await channel.BasicPublishAsync(Desk.Endpoint, "", mandatory: true, properties, body, TestContext.Current.CancellationToken);
+        await channel.BasicPublishAsync(
+            EndpointHost.Endpoint,
+            "",
+            mandatory: true,
+            properties,
+            body,
+            TestContext.Current.CancellationToken
+        );
     }
 
     public Task DeclareAsync(string queue, Dictionary<string, object?>? arguments = null) =>

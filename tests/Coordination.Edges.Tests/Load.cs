@@ -12,7 +12,7 @@ internal sealed class Load : IAsyncDisposable
     private readonly CancellationTokenSource enough = new();
     private readonly Task running;
 
-    public Load(Desk desk) => running = Task.Run(() => RunAsync(desk));
+    public Load(EndpointHost desk) => running = Task.Run(() => RunAsync(desk));
 
     public ConcurrentBag<Guid> Accepted { get; } = [];
 
@@ -30,7 +30,7 @@ internal sealed class Load : IAsyncDisposable
         enough.Dispose();
     }
 
-    private async Task RunAsync(Desk desk)
+    private async Task RunAsync(EndpointHost desk)
     {
         using var rhythm = new PeriodicTimer(Every);
         while (!enough.IsCancellationRequested)

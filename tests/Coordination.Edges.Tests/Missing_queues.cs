@@ -15,14 +15,14 @@ public sealed class Missing_queues
     [Trait("req", "OBX-01")]
     public async Task Leave_the_row_pending_with_its_reason_until_there_is_one()
     {
-        var (desk, broker) = await Desk.OpenAsync();
+        var (desk, broker) = await EndpointHost.OpenAsync();
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
         var (waiting, neighbour) = (Guid.CreateVersion7(), Guid.CreateVersion7());
 
         await desk.AcceptAsync(desk.Message(waiting, Later), desk.Message(neighbour));
 
-        await Eventually.Until(async () => (await PendingAsync(desk)).Any(row => row.Attempts >= 2), Desk.Soon, "two refusals");
+        await Eventually.Until(async () => (await PendingAsync(desk)).Any(row => row.Attempts >= 2), EndpointHost.Soon, "two refusals");
         var pending = (await PendingAsync(desk)).ShouldHaveSingleItem();
         pending.Endpoint.ShouldBe(Later);
         pending.Error.ShouldContain(Later);
@@ -32,14 +32,14 @@ public sealed class Missing_queues
         await letters.DeclareAsync(Later);
         await letters.BindAsync(Later);
 
-        await Eventually.Until(async () => await letters.CountAsync(Later) == 1, Desk.Soon, "the message in its queue");
-        await Eventually.Until(async () => (await PendingAsync(desk)).Count == 0, Desk.Soon, "an empty outbox");
+        await Eventually.Until(async () => await letters.CountAsync(Later) == 1, EndpointHost.Soon, "the message in its queue");
+        await Eventually.Until(async () => (await PendingAsync(desk)).Count == 0, EndpointHost.Soon, "an empty outbox");
     }
 
     [Fact]
     public async Task That_never_come_get_the_message_parked_after_its_tries()
     {
-        var (desk, _) = await Desk.OpenAsync(outbox: options =>
+        var (desk, _) = await EndpointHost.OpenAsync(outbox: options =>
         {
             options.MaxAttempts = 3;
             options.RetryDelay = TimeSpan.FromMilliseconds(50);
@@ -59,7 +59,7 @@ public sealed class Missing_queues
     [Fact]
     public async Task Of_the_host_are_waited_for_however_long_it_takes()
     {
-        var (desk, broker) = await Desk.OpenAsync(outbox: options =>
+        var (desk, broker) = await EndpointHost.OpenAsync(outbox: options =>
         {
             options.MaxAttempts = 2;
             options.RetryDelay = TimeSpan.FromMilliseconds(50);
@@ -70,7 +70,7 @@ public sealed class Missing_queues
         await desk.AcceptAsync(Enumerable.Range(0, 5).Select(_ => desk.Message(Guid.CreateVersion7(), Wire.RunsEndpoint)));
         await Eventually.Until(
             async () => (await PendingAsync(desk)).Count(row => row.Error.Contains("start one", StringComparison.Ordinal)) >= 3,
-            Desk.Soon,
+            EndpointHost.Soon,
             "more tries than a message has"
         );
         (await PendingAsync(desk)).ShouldAllBe(row => row.Attempts == 0);
@@ -82,7 +82,7 @@ public sealed class Missing_queues
         (await desk.ParkedAsync()).ShouldBeEmpty();
     }
 
-    private static Task<IReadOnlyList<(string Endpoint, int Attempts, string Error)>> PendingAsync(Desk desk) =>
+    private static Task<IReadOnlyList<(string Endpoint, int Attempts, string Error)>> PendingAsync(EndpointHost desk) =>
         desk.QueryAsync(
             "SELECT endpoint, attempts, coalesce(last_error, '') FROM coordination.outbox",
             row => (row.GetString(0), row.GetInt32(1), row.GetString(2))

@@ -16,12 +16,12 @@ public sealed class Oversized_messages
     [Fact]
     public async Task Are_refused_before_the_outbox_with_their_size_and_the_limit()
     {
-        var (desk, _) = await Desk.OpenAsync();
+        var (desk, _) = await EndpointHost.OpenAsync();
         await using var closing = desk;
         var run = Guid.CreateVersion7();
 
         var refused = Should.Throw<ArgumentException>(() =>
-            ContractOutgoing.To(Desk.Endpoint, Letters.Body(run) with { Note = Long }, desk.Get<EnvelopeFactory>().Root(run))
+            ContractOutgoing.To(EndpointHost.Endpoint, Letters.Body(run) with { Note = Long }, desk.Get<EnvelopeFactory>().Root(run))
         );
 
         refused.Message.ShouldContain("300,0");
@@ -33,7 +33,7 @@ public sealed class Oversized_messages
     [Fact]
     public async Task Made_by_hand_are_refused_when_they_are_sent()
     {
-        var (desk, _) = await Desk.OpenAsync();
+        var (desk, _) = await EndpointHost.OpenAsync();
         await using var closing = desk;
         await using var unit = desk.Get<IUnitOfWorkFactory>().Create();
 
@@ -49,11 +49,11 @@ public sealed class Oversized_messages
     [Fact]
     public async Task Of_a_handler_undo_its_work_and_are_parked_with_the_size()
     {
-        var (desk, _) = await Desk.OpenAsync();
+        var (desk, _) = await EndpointHost.OpenAsync();
         await using var closing = desk;
         desk.Does(message =>
         {
-            ContractOutgoing.To(Desk.Endpoint, message with { Note = Long }, desk.Get<EnvelopeFactory>().Root(message.RunId));
+            ContractOutgoing.To(EndpointHost.Endpoint, message with { Note = Long }, desk.Get<EnvelopeFactory>().Root(message.RunId));
             return Task.CompletedTask;
         });
 
@@ -64,7 +64,7 @@ public sealed class Oversized_messages
         desk.Log.Lines.ShouldContain(line => line.Contains("262,144", StringComparison.Ordinal));
     }
 
-    private static async Task NothingIsStored(Desk desk)
+    private static async Task NothingIsStored(EndpointHost desk)
     {
         (await desk.QueryAsync("SELECT count(*)::int FROM coordination.outbox", row => row.GetInt32(0)))[0].ShouldBe(0);
         (await desk.ParkedAsync()).ShouldBeEmpty();

@@ -16,7 +16,7 @@ public sealed class Sender_identity
     [Fact]
     public async Task A_user_id_of_somebody_else_is_refused_by_the_broker_and_runs_nothing()
     {
-        var (desk, broker) = await Desk.OpenAsync();
+        var (desk, broker) = await EndpointHost.OpenAsync();
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
 
@@ -31,7 +31,7 @@ public sealed class Sender_identity
     [Fact]
     public async Task A_message_without_user_id_is_parked_where_one_is_required()
     {
-        var (desk, broker) = await Desk.OpenAsync(c => c.Guard(guard => guard.RequireUserId = true));
+        var (desk, broker) = await EndpointHost.OpenAsync(c => c.Guard(guard => guard.RequireUserId = true));
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
         var run = Guid.CreateVersion7();
@@ -40,7 +40,7 @@ public sealed class Sender_identity
         await letters.PutAsync(run, properties => properties.UserId = UserOf(broker));
 
         (await desk.OneParkedAsync()).Reason.ShouldBe(ReasonCode.UnregisteredSender);
-        await Eventually.Until(async () => await desk.EffectCountAsync() == 1, Desk.Soon, "the message with its user");
+        await Eventually.Until(async () => await desk.EffectCountAsync() == 1, EndpointHost.Soon, "the message with its user");
         desk.RunsOf(run).ShouldBe(1);
         desk.Runs.ShouldBe(1);
     }
@@ -48,7 +48,7 @@ public sealed class Sender_identity
     [Fact]
     public async Task A_user_that_may_not_send_the_contract_is_parked_without_a_run()
     {
-        var (desk, broker) = await Desk.OpenAsync(c => c.Guard(guard => guard.UsersByContract[Contract] = ["refund-agent"]));
+        var (desk, broker) = await EndpointHost.OpenAsync(c => c.Guard(guard => guard.UsersByContract[Contract] = ["refund-agent"]));
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
 
@@ -62,7 +62,7 @@ public sealed class Sender_identity
     [Fact]
     public async Task A_name_in_the_headers_is_no_identity()
     {
-        var (desk, broker) = await Desk.OpenAsync(c => c.Guard(guard => guard.UsersByContract[Contract] = ["refund-agent"]));
+        var (desk, broker) = await EndpointHost.OpenAsync(c => c.Guard(guard => guard.UsersByContract[Contract] = ["refund-agent"]));
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
 
@@ -83,7 +83,7 @@ public sealed class Sender_identity
     [Fact]
     public async Task What_the_product_sends_carries_its_user()
     {
-        var (desk, broker) = await Desk.OpenAsync();
+        var (desk, broker) = await EndpointHost.OpenAsync();
         await using var _ = desk;
         await using var letters = await Letters.OpenAsync(broker);
         await letters.DeclareAsync("edge-reader");
@@ -94,7 +94,7 @@ public sealed class Sender_identity
         var properties = default(IReadOnlyBasicProperties);
         await Eventually.Until(
             async () => (properties = await letters.TakePropertiesAsync("edge-reader")) is not null,
-            Desk.Soon,
+            EndpointHost.Soon,
             "the message in its queue"
         );
         properties!.UserId.ShouldBe(UserOf(broker));

@@ -35,17 +35,17 @@ public sealed class Shipped_broker_settings(ShippedBroker shipped) : IClassFixtu
     {
         var ct = TestContext.Current.CancellationToken;
         var database = await (await TestServers.Postgres(ct)).NewInstallationAsync(ct);
-        await using var desk = await Desk.OpenAsync(shipped.Address(Agent).ToString(), database, endpoint: "agent-edge");
+        await using var desk = await EndpointHost.OpenAsync(shipped.Address(Agent).ToString(), database, endpoint: "agent-edge");
         var run = Guid.CreateVersion7();
 
         await DeclareAsync("coordination-runs");
 
         await desk.AcceptAsync(desk.Message(run, "agent-edge"), desk.Message(run, "coordination-runs"));
 
-        await Eventually.Until(async () => (await desk.EffectsAsync()).ContainsKey(run), Desk.Soon, "the agent's work", ct);
+        await Eventually.Until(async () => (await desk.EffectsAsync()).ContainsKey(run), EndpointHost.Soon, "the agent's work", ct);
         await Eventually.Until(
             async () => (await desk.QueryAsync("SELECT count(*)::int FROM coordination.outbox", row => row.GetInt32(0)))[0] == 0,
-            Desk.Soon,
+            EndpointHost.Soon,
             "the answer to be with the host",
             ct
         );

@@ -15,7 +15,7 @@ public sealed class A_killed_sample
     [Trait("req", "WAL-04")]
     public async Task Embedded_sample_killed_in_mid_run_resumes()
     {
-        using var undisturbed = new Desk(Tickets);
+        using var undisturbed = new SampleFolder(Tickets);
         using (var whole = Start(undisturbed))
         {
             await whole.EndAsync(Deadline);
@@ -23,7 +23,7 @@ public sealed class A_killed_sample
         }
 
         var expected = undisturbed.Refunds();
-        using var desk = new Desk(Tickets);
+        using var desk = new SampleFolder(Tickets);
         int before;
         using (var first = Start(desk))
         {
@@ -54,6 +54,6 @@ public sealed class A_killed_sample
     }
 
     // The lease is short because what the dead process held is taken over only when it has run out.
-    private static SampleProcess Start(Desk desk) =>
+    private static SampleProcess Start(SampleFolder desk) =>
         SampleProcess.Start("sample", "--data", desk.Data, "--tickets", desk.Tickets, "--lease", "2");
 }

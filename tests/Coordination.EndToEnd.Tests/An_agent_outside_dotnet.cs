@@ -31,14 +31,14 @@ public sealed class An_agent_outside_dotnet : IDisposable
         var ct = TestContext.Current.CancellationToken;
         var broker = await (await TestServers.Rabbit(ct)).NewVirtualHostAsync(ct);
         var database = await (await TestServers.Postgres(ct)).NewInstallationAsync(ct);
-        await using var desk = await BallotDesk.OpenAsync(broker, database, Clerks, runs: true);
+        await using var desk = await BallotProcess.OpenAsync(broker, database, Clerks, runs: true);
         using var agent = Start(broker);
         try
         {
             var runs = desk.Runs;
             await Eventually.Until(
                 async () => agent.HasExited || (await runs.GetAgentTypesAsync(ct)).Count == Types.Length,
-                BallotDesk.Soon,
+                BallotProcess.Soon,
                 "the agent to be known",
                 ct
             );
@@ -62,7 +62,7 @@ public sealed class An_agent_outside_dotnet : IDisposable
                 cancellationToken: ct
             );
 
-            var end = await runs.WaitAsync(run, BallotDesk.Soon, ct);
+            var end = await runs.WaitAsync(run, BallotProcess.Soon, ct);
             end.Status.ShouldBe("completed");
             end.Outputs["add"].GetProperty("sum").GetInt32().ShouldBe(42);
             (await desk.CountAsync("coord_v1_steps", $"run_id = '{run}' AND note = 'adds up'")).ShouldBe(1);

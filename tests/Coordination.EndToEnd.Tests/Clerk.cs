@@ -12,15 +12,15 @@ namespace Coordination.EndToEnd.Tests;
 internal sealed class Clerk : IAsyncDisposable
 {
     private readonly IHost host;
-    private readonly Desk desk;
+    private readonly SampleFolder desk;
     private readonly HashSet<string> answered = new(StringComparer.Ordinal);
 
-    private Clerk(IHost host, Desk desk) => (this.host, this.desk) = (host, desk);
+    private Clerk(IHost host, SampleFolder desk) => (this.host, this.desk) = (host, desk);
 
     /// <summary>How many doubts were answered.</summary>
     public int Answered => answered.Count;
 
-    public static async Task<Clerk> StartAsync(string broker, string database, Desk desk, CancellationToken ct)
+    public static async Task<Clerk> StartAsync(string broker, string database, SampleFolder desk, CancellationToken ct)
     {
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();

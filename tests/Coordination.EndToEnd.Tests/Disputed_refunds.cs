@@ -12,7 +12,7 @@ public sealed class Disputed_refunds
     [Trait("req", "VOTE-07")]
     public async Task A_majority_pays_every_charge_back_pattern_and_the_policy_with_an_expert_pays_none()
     {
-        using var desk = new Desk(tickets: 1);
+        using var desk = new SampleFolder(tickets: 1);
 
         var majority = await RunAsync(desk, "--without-consensus");
         var consensus = await RunAsync(desk, "--refund-ballot");
@@ -21,7 +21,7 @@ public sealed class Disputed_refunds
         consensus.ShouldBe((17, 0, 17));
     }
 
-    private static async Task<(int Disputed, int Paid, int Escalated)> RunAsync(Desk desk, string option)
+    private static async Task<(int Disputed, int Paid, int Escalated)> RunAsync(SampleFolder desk, string option)
     {
         using var sample = SampleProcess.Start("sample", "--data", desk.Data, option);
         await sample.EndAsync(Deadline);

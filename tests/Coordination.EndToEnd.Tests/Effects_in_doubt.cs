@@ -21,14 +21,14 @@ public sealed class Effects_in_doubt
     public sealed record Sent(int Number);
 
     /// <summary>What the agents of one test do, and how often.</summary>
-    private sealed class Desk
+    private sealed class AgentScript
     {
         public int Calls;
         public int Undone;
         public Func<int, Task> Send { get; set; } = _ => Task.CompletedTask;
     }
 
-    private sealed class MailAgent(Desk desk) : ICompensatingAgent<Letter, Sent>
+    private sealed class MailAgent(AgentScript desk) : ICompensatingAgent<Letter, Sent>
     {
         public Task<Sent> ExecuteAsync(Letter input, AgentContext context, CancellationToken cancellationToken) =>
             context.Effect(
@@ -64,7 +64,7 @@ public sealed class Effects_in_doubt
         var rabbit = await TestServers.Rabbit(ct);
         var amqp = await rabbit.NewVirtualHostAsync(ct);
         var database = await (await TestServers.Postgres(ct)).NewInstallationAsync(ct);
-        var desk = new Desk { Send = number => number == 2 ? throw new IOException("cut off") : Task.CompletedTask };
+        var desk = new AgentScript { Send = number => number == 2 ? throw new IOException("cut off") : Task.CompletedTask };
         Guid run;
         EffectInfo doubt;
         using (var first = await StartAsync(amqp, database, desk, ct))
@@ -137,7 +137,7 @@ public sealed class Effects_in_doubt
         ).ShouldHaveSingleItem();
     }
 
-    private static async Task<IHost> StartAsync(Uri amqp, string database, Desk desk, CancellationToken ct)
+    private static async Task<IHost> StartAsync(Uri amqp, string database, AgentScript desk, CancellationToken ct)
     {
         var builder = Microsoft.Extensions.Hosting.Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();

@@ -28,7 +28,7 @@ public sealed class Killed_workers
         await using var rabbit = await starting.Rabbit;
         await using var postgres = await starting.Postgres;
         var expected = await UndisturbedAsync();
-        using var desk = new Desk(Tickets);
+        using var desk = new SampleFolder(Tickets);
         var database = await postgres.NewDatabaseAsync(ct: ct);
         using var fleet = new Fleet(desk, rabbit.Amqp.ToString(), database);
         fleet.StartHost();
@@ -81,7 +81,7 @@ public sealed class Killed_workers
 
     private static async Task<(IReadOnlyList<LedgerLine> Refunds, SampleSummary Summary)> UndisturbedAsync()
     {
-        using var desk = new Desk(Tickets);
+        using var desk = new SampleFolder(Tickets);
         using var sample = SampleProcess.Start("undisturbed", "--data", desk.Data, "--tickets", desk.Tickets);
         await sample.EndAsync(Deadline);
         sample.ExitCode.ShouldBe(0, sample.Output);
@@ -94,7 +94,7 @@ public sealed class Killed_workers
         await rabbit.StartAsync(ct);
     }
 
-    private sealed class Fleet(Desk desk, string broker, string database) : IDisposable
+    private sealed class Fleet(SampleFolder desk, string broker, string database) : IDisposable
     {
         private readonly List<SampleProcess> workers = [];
         private readonly List<SampleProcess> all = [];

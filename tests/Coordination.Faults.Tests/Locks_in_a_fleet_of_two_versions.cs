@@ -42,7 +42,7 @@ public sealed class Locks_in_a_fleet_of_two_versions(Locks_in_a_fleet_of_two_ver
         (await ParkedAsync(1)).ShouldBe([("run.submit.v2", "UNSUPPORTED_VERSION")]);
         (await fleet.CountAsync("coordination.run", Cancel)).ShouldBe(0);
         await ReplaceAsync(old, "newhost");
-        await fleet.RetryLettersAsync();
+        await fleet.RetryDeadLettersAsync();
         (await SettledAsync()).Holds.Select(change => change.IsHeld).ShouldBe([true, false]);
     }
 
@@ -68,7 +68,7 @@ public sealed class Locks_in_a_fleet_of_two_versions(Locks_in_a_fleet_of_two_ver
         (await StateAsync()).ShouldBe(before);
         (await fleet.CountAsync($"faults.access_log WHERE run_id = '{waiter}'", Cancel)).ShouldBe(0);
         await ReplaceAsync(old, "newhost2");
-        await fleet.RetryLettersAsync();
+        await fleet.RetryDeadLettersAsync();
         await SettledAsync();
         (await fleet.CountAsync($"coordination.run WHERE run_id = '{overdue}' AND reason = 'LOCK_TIMEOUT'", Cancel)).ShouldBe(1);
 
@@ -86,7 +86,7 @@ public sealed class Locks_in_a_fleet_of_two_versions(Locks_in_a_fleet_of_two_ver
 
         await Eventually.Until(
             async () => await fleet.EndedAsync(Cancel) == 20,
-            LockFleet.Patience,
+            LockFleet.MaxWait,
             "the runs without records to end",
             Cancel
         );
@@ -107,7 +107,7 @@ public sealed class Locks_in_a_fleet_of_two_versions(Locks_in_a_fleet_of_two_ver
         await fleet.UntilAnyAsync($"{Letters} AND reason <> 'UNSUPPORTED_VERSION'", Cancel);
         await old.StopAsync(Slot.StopsWithin, Cancel);
         await ParkedAsync(1);
-        await fleet.RetryLettersAsync();
+        await fleet.RetryDeadLettersAsync();
         (await SettledAsync()).Holds.Where(change => change.IsHeld).DistinctBy(change => change.RunId).Count().ShouldBe(30);
     }
 
@@ -143,7 +143,7 @@ public sealed class Locks_in_a_fleet_of_two_versions(Locks_in_a_fleet_of_two_ver
     /// <summary>Waits for dead letters, and prints what an operator sees of them.</summary>
     private async Task<List<(string Type, string Reason)>> ParkedAsync(int atLeast)
     {
-        await Eventually.Until(async () => await fleet.CountAsync(Letters, Cancel) >= atLeast, LockFleet.Patience, "dead letters", Cancel);
+        await Eventually.Until(async () => await fleet.CountAsync(Letters, Cancel) >= atLeast, LockFleet.MaxWait, "dead letters", Cancel);
         var letters = await EvidenceReader.RowsAsync(
             fleet.Store,
             $"SELECT message_type, reason, concat_ws(' | ', message_type, reason, attempts, detail, error) FROM {Letters} ORDER BY id",

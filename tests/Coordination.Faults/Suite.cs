@@ -12,7 +12,7 @@ namespace Coordination.Faults;
 public sealed class Suite(SuiteSettings settings, Action<string> tell)
 {
     private const double EnoughDone = 0.8;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(4);
     private readonly List<Violation> violations = [];
 
     public async Task<RunReport> RunAsync(CancellationToken ct)
@@ -139,7 +139,7 @@ public sealed class Suite(SuiteSettings settings, Action<string> tell)
                         && await AllKnownAsync(world, ct)
                         && await QueuesAreEmptyAsync(world, ct);
                 },
-                Patience,
+                MaxWait,
                 "rest",
                 ct
             );

@@ -4,13 +4,13 @@ namespace Coordination.Host.Tests;
 
 /// <summary>The functions come from <c>pg_proc</c>, and are called with null arguments: each must check its caller before anything else.</summary>
 [Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09")]
-[Collection(OnTheStreet.Name)]
-public sealed class Every_security_definer_function(Street street) : IAsyncDisposable
+[Collection(SharedTeamInstallation.Name)]
+public sealed class Every_security_definer_function(TeamInstallation installation) : IAsyncDisposable
 {
     private const string Definers = "pg_proc WHERE pronamespace = 'coordination'::regnamespace AND prosecdef";
     private const string AppRights = "SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA coordination";
 
-    private readonly NpgsqlDataSource owner = NpgsqlDataSource.Create(street.Owner);
+    private readonly NpgsqlDataSource owner = NpgsqlDataSource.Create(installation.Owner);
     private readonly List<(string Name, NpgsqlDataSource Source)> roles = [];
 
     public async ValueTask DisposeAsync()
@@ -64,7 +64,7 @@ public sealed class Every_security_definer_function(Street street) : IAsyncDispo
     {
         await RoleAsync("workers", "SELECT, UPDATE ON coordination.step_claim");
         var login = await RoleAsync("member", "USAGE ON SCHEMA coordination");
-        var (member, workers) = (street.NameOf("member"), street.NameOf("workers"));
+        var (member, workers) = (installation.NameOf("member"), installation.NameOf("workers"));
         await owner.ReadAsync(
             $"ALTER ROLE \"{member}\" NOINHERIT; GRANT \"{workers}\" TO \"{member}\"; ALTER ROLE \"{member}\" SET role = '{workers}'"
         );
@@ -85,12 +85,12 @@ public sealed class Every_security_definer_function(Street street) : IAsyncDispo
 
     private async Task<NpgsqlDataSource> RoleAsync(string prefix, string grant)
     {
-        var name = street.NameOf(prefix);
+        var name = installation.NameOf(prefix);
         await owner.ReadAsync(
             $"CREATE ROLE \"{name}\" LOGIN PASSWORD '{name}'; GRANT USAGE ON SCHEMA coordination TO \"{name}\"; GRANT {grant} TO \"{name}\""
         );
         var source = NpgsqlDataSource.Create(
-            new NpgsqlConnectionStringBuilder(street.Owner)
+            new NpgsqlConnectionStringBuilder(installation.Owner)
             {
                 Username = name,
                 Password = name,

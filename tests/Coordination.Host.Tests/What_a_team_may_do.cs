@@ -15,25 +15,25 @@ namespace Coordination.Host.Tests;
 /// each thing by its name, so a queue, a table or a message that is added without a word about rights is named here.
 /// </summary>
 [Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09")]
-[Collection(OnTheStreet.Name)]
-public sealed partial class What_a_team_may_do(Street street)
+[Collection(SharedTeamInstallation.Name)]
+public sealed partial class What_a_team_may_do(TeamInstallation installation)
 {
     private static readonly string[] Teams = ["red", "shop", "desk"];
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task At_the_broker_it_is_what_the_table_of_queues_says()
+    public async Task Broker_permissions_match_QueueRights()
     {
         await DeclareOthersAsync();
-        var (exchanges, queues) = await (await TestServers.Rabbit(Cancel)).NamesAsync(street.Virtual, Cancel);
+        var (exchanges, queues) = await (await TestServers.Rabbit(Cancel)).NamesAsync(installation.Virtual, Cancel);
         exchanges.Union(queues).Where(name => !QueueRights.Knows(name)).ShouldBeEmpty("QueueRights says nothing of them");
         exchanges.Count.ShouldBeGreaterThan(20);
 
         foreach (var team in Teams)
         {
             var rights = QueueRights.Of(await TeamAsync(team)).ToDictionary(right => right.Name, StringComparer.Ordinal);
-            await using var connection = await street.ConnectAsync(team);
+            await using var connection = await installation.ConnectAsync(team);
             var may = new List<string>();
             foreach (var exchange in exchanges)
             {
@@ -92,7 +92,7 @@ public sealed partial class What_a_team_may_do(Street street)
     [Fact]
     public async Task In_the_database_it_is_what_the_table_of_tables_says()
     {
-        await using var source = NpgsqlDataSource.Create(street.Owner);
+        await using var source = NpgsqlDataSource.Create(installation.Owner);
         var relations = await source.ReadAsync(
             "SELECT relname FROM pg_class WHERE relnamespace = 'coordination'::regnamespace AND relkind IN ('r', 'p', 'v', 'm', 'f') AND NOT relispartition ORDER BY 1"
         );
@@ -109,7 +109,7 @@ public sealed partial class What_a_team_may_do(Street street)
         foreach (var team in Teams)
         {
             var kind = await TeamAsync(team);
-            (await MayAsync(source, street.Logins[team].Name)).ShouldBe(
+            (await MayAsync(source, installation.Logins[team].Name)).ShouldBe(
                 TableRights
                     .All.Where(right => right.AppliesTo(kind))
                     .SelectMany(right =>
@@ -143,14 +143,14 @@ public sealed partial class What_a_team_may_do(Street street)
     [Fact]
     public async Task A_stranger_gets_nowhere()
     {
-        var name = street.NameOf("stranger");
-        await using var source = NpgsqlDataSource.Create(street.Owner);
+        var name = installation.NameOf("stranger");
+        await using var source = NpgsqlDataSource.Create(installation.Owner);
         await source.ReadAsync($"CREATE ROLE \"{name}\" LOGIN PASSWORD '{name}'");
         try
         {
             (await MayAsync(source, name)).ShouldBeEmpty();
             await using var own = NpgsqlDataSource.Create(
-                new NpgsqlConnectionStringBuilder(street.Owner) { Username = name, Password = name }.ConnectionString
+                new NpgsqlConnectionStringBuilder(installation.Owner) { Username = name, Password = name }.ConnectionString
             );
             await own.ShouldRefuseAsync("SELECT coordination.read_body(gen_random_uuid(), '')");
         }
@@ -163,7 +163,9 @@ public sealed partial class What_a_team_may_do(Street street)
         var refused = await Should.ThrowAsync<Exception>(async () =>
         {
             // The client learns of the refusal at its next step.
-            await using var connection = await Street.ConnectAsync(new UriBuilder(elsewhere) { Path = street.Virtual.AbsolutePath }.Uri);
+            await using var connection = await TeamInstallation.ConnectAsync(
+                new UriBuilder(elsewhere) { Path = installation.Virtual.AbsolutePath }.Uri
+            );
             await using var channel = await connection.CreateChannelAsync(cancellationToken: Cancel);
         });
         refused.ToString().ShouldContain("NOT_ALLOWED");
@@ -177,7 +179,7 @@ public sealed partial class What_a_team_may_do(Street street)
             .All.Select(contract => contract.Id)
             .Where(id => MessageRights.Find(id) is null)
             .ShouldBeEmpty("MessageRights says nothing of them");
-        var old = await (await TestServers.Rabbit(Cancel)).NewUserAsync(street.Virtual, "everybody", ".*", ".*", ".*", Cancel);
+        var old = await (await TestServers.Rabbit(Cancel)).NewUserAsync(installation.Virtual, "everybody", ".*", ".*", ".*", Cancel);
         var sent = new Dictionary<Guid, string>();
         OutgoingMessage[] All(string who) =>
             [
@@ -190,19 +192,19 @@ public sealed partial class What_a_team_may_do(Street street)
             ];
 
         await Task.WhenAll([
-            Street.SendAsync(old, All("everybody")),
-            .. Teams.Select(team => street.SendAsync(team, All($"{team} at the broker"))),
-            .. Teams.Select(team => street.StoreAsync(team, All($"{team} in the database"))),
+            TeamInstallation.SendAsync(old, All("everybody")),
+            .. Teams.Select(team => installation.SendAsync(team, All($"{team} at the broker"))),
+            .. Teams.Select(team => installation.StoreAsync(team, All($"{team} in the database"))),
         ]);
 
-        await using var source = NpgsqlDataSource.Create(street.Owner);
+        await using var source = NpgsqlDataSource.Create(installation.Owner);
         var ids = string.Join("','", sent.Keys);
         var parked =
             $"SELECT concat_ws(' ', message_id, reason, detail) FROM coordination.dead_letter WHERE direction = 'in' AND message_id IN ('{ids}')";
         var handled = $"SELECT message_id::text FROM coordination.inbox WHERE message_id IN ('{ids}')";
         await Eventually.Until(
             async () => (await source.ReadAsync($"{handled} UNION {parked}")).Count == sent.Count,
-            Street.Patience,
+            TeamInstallation.MaxWait,
             "every message to be handled or parked",
             Cancel
         );
@@ -243,7 +245,7 @@ public sealed partial class What_a_team_may_do(Street street)
             // The broker lets no team write to other agents and to listeners.
             _ => Wire.RunsEndpoint,
         };
-        return Street.Message(endpoint, read.Message!, id);
+        return TeamInstallation.Message(endpoint, read.Message!, id);
     }
 
     private static IEnumerable<string> Allowed(QueueRight? right, string kind, string[] verbs) =>
@@ -267,7 +269,7 @@ public sealed partial class What_a_team_may_do(Street street)
     /// <summary>What is at a broker besides the queues of those who run here: the exchanges of events, and what the shipped definitions make.</summary>
     private async Task DeclareOthersAsync()
     {
-        await using var connection = await Street.ConnectAsync(street.Virtual);
+        await using var connection = await TeamInstallation.ConnectAsync(installation.Virtual);
         await using var channel = await connection.CreateChannelAsync(cancellationToken: Cancel);
         foreach (
             var contract in ContractCatalog.All.Where(contract => MessageRights.Find(contract.Id)?.Receiver == MessageReceiver.Everyone)
@@ -288,7 +290,7 @@ public sealed partial class What_a_team_may_do(Street street)
     }
 
     private async Task<Team> TeamAsync(string name) =>
-        (await street.Host<TeamStore>().ListAsync(Cancel)).Single(team => team.Name == street.NameOf(name));
+        (await installation.Host<TeamStore>().ListAsync(Cancel)).Single(team => team.Name == installation.NameOf(name));
 
     private static Task<IReadOnlyList<string>> MayAsync(NpgsqlDataSource source, string role) =>
         source.ReadAsync(

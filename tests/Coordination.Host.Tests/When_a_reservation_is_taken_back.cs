@@ -15,21 +15,28 @@ public sealed class When_a_reservation_is_taken_back
     [Fact]
     public async Task The_next_holder_of_its_lock_waits_for_the_clean_up_and_an_operator_settles_what_is_left()
     {
-        await using var street = new Street();
-        await street.InstallAsync();
-        await street.AddAsync("green", "--agents", Street.Vacant, "--locks", "flight");
-        await street.StartHostAsync(_ => { });
+        await using var installation = new TeamInstallation();
+        await installation.InstallAsync();
+        await installation.AddAsync("green", "--agents", TeamInstallation.Vacant, "--locks", "flight");
+        await installation.StartHostAsync(_ => { });
         var stock = new Stock();
-        var team = await street.StartAsync("green", services => services.AddSingleton(stock).AddAgent<Booker>(Street.Vacant));
+        var team = await installation.StartAsync(
+            "green",
+            services => services.AddSingleton(stock).AddAgent<Booker>(TeamInstallation.Vacant)
+        );
         var runs = team.Services.GetRequiredService<RunClient>();
         await Eventually.Until(
-            async () => (await runs.GetAgentTypesAsync(Cancel)).Contains(Street.Vacant),
-            Street.Patience,
+            async () => (await runs.GetAgentTypesAsync(Cancel)).Contains(TeamInstallation.Vacant),
+            TeamInstallation.MaxWait,
             "the agent",
             Cancel
         );
 
-        var first = await runs.SubmitAsync(PlanOf(1).Step("slow", Street.Vacant, new Street.Parcel(Slow)), null, Cancel);
+        var first = await runs.SubmitAsync(
+            PlanOf(1).Step("slow", TeamInstallation.Vacant, new TeamInstallation.Parcel(Slow)),
+            null,
+            Cancel
+        );
         await UntilAsync(() => stock.Calls.Contains("reserve 1") && stock.Calls.Contains("slow"));
         var second = await runs.SubmitAsync(PlanOf(2), null, Cancel);
         await ShownAsync(second, "lock");
@@ -38,12 +45,12 @@ public sealed class When_a_reservation_is_taken_back
         stock.SlowStep.SetResult();
 
         stock.Calls.Where(call => call != "slow").ShouldBe(["reserve 1", "release 1", "reserve 2"]);
-        (await runs.WaitAsync(first, Street.Patience, Cancel)).NotCompensated.ShouldBeEmpty();
+        (await runs.WaitAsync(first, TeamInstallation.MaxWait, Cancel)).NotCompensated.ShouldBeEmpty();
         await ShownAsync(first, "release@1 in step book was made as a reversal");
 
         stock.Refuses = true;
         await runs.CancelAsync(second, "ana", cancellationToken: Cancel);
-        (await runs.WaitAsync(second, Street.Patience, Cancel)).NotCompensated.ShouldBe(["book"]);
+        (await runs.WaitAsync(second, TeamInstallation.MaxWait, Cancel)).NotCompensated.ShouldBe(["book"]);
         (await RunAsync("effects", "release", $"{second}", stock.Keys[2])).ShouldContain("has not been reversed");
         (await RunAsync("runs", "erase", $"{second}", "--yes")).ShouldContain("still owes the reversal");
         (await RunAsync("runs", "erase", $"{second}", "--dry-run", "--force")).ShouldNotContain("still owes");
@@ -58,16 +65,18 @@ public sealed class When_a_reservation_is_taken_back
         (await RunAsync("effects", "release", $"{second}", stock.Keys[2])).ShouldContain("A new run can make reserve@1 again");
         await ShownAsync(await runs.SubmitAsync(PlanOf(2), null, Cancel), "to answer");
 
-        async Task<string> RunAsync(params string[] arguments) => (await Typed.RunAsync([.. arguments, "--database", street.Owner])).All;
+        async Task<string> RunAsync(params string[] arguments) =>
+            (await Typed.RunAsync([.. arguments, "--database", installation.Owner])).All;
 
         Task ShownAsync(Guid run, string text) =>
-            Eventually.Until(async () => (await RunAsync("runs", "show", $"{run}")).Contains(text), Street.Patience, text, Cancel);
+            Eventually.Until(async () => (await RunAsync("runs", "show", $"{run}")).Contains(text), TeamInstallation.MaxWait, text, Cancel);
     }
 
-    private static PlanBuilder PlanOf(long seat) => Plan.Named("trip").Step("book", Street.Vacant, new Street.Parcel(seat)).Locks("flight");
+    private static PlanBuilder PlanOf(long seat) =>
+        Plan.Named("trip").Step("book", TeamInstallation.Vacant, new TeamInstallation.Parcel(seat)).Locks("flight");
 
     private static Task UntilAsync(Func<bool> condition) =>
-        Eventually.Until(() => Task.FromResult(condition()), Street.Patience, "the calls", Cancel);
+        Eventually.Until(() => Task.FromResult(condition()), TeamInstallation.MaxWait, "the calls", Cancel);
 
     private sealed class Stock
     {
@@ -90,7 +99,7 @@ public sealed class When_a_reservation_is_taken_back
         }
     }
 
-    private sealed class Booker(Stock stock) : IAgent<Street.Parcel, bool>, ICleanUpAgent<Street.Parcel>
+    private sealed class Booker(Stock stock) : IAgent<TeamInstallation.Parcel, bool>, ICleanUpAgent<TeamInstallation.Parcel>
     {
         private static readonly EffectTool Reserve = new("reserve", EffectClass.Keyed)
         {
@@ -98,7 +107,7 @@ public sealed class When_a_reservation_is_taken_back
             OncePer = TimeSpan.FromDays(90),
         };
 
-        public async Task<bool> ExecuteAsync(Street.Parcel input, AgentContext context, CancellationToken cancellationToken)
+        public async Task<bool> ExecuteAsync(TeamInstallation.Parcel input, AgentContext context, CancellationToken cancellationToken)
         {
             var (seat, _) = input;
             if (seat == Slow)
@@ -112,7 +121,12 @@ public sealed class When_a_reservation_is_taken_back
             return await context.AskPersonAsync<bool>("confirm", new("Book it?"), cancellationToken);
         }
 
-        public Task CleanUpAsync(Street.Parcel input, PerformedEffects effects, AgentContext context, CancellationToken cancellationToken)
+        public Task CleanUpAsync(
+            TeamInstallation.Parcel input,
+            PerformedEffects effects,
+            AgentContext context,
+            CancellationToken cancellationToken
+        )
         {
             var (seat, _) = input;
             return context.Effect("release", EffectClass.Keyed, input, (_, _) => stock.ReleaseAsync(seat));

@@ -12,7 +12,7 @@ namespace Coordination.Host.Tests;
 [Trait("req", "OPS-01")]
 public sealed class When_a_run_is_watched
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -34,7 +34,7 @@ public sealed class When_a_run_is_watched
         await runs.WatchAsync(run, null, Cancel)
             .FirstAsync(item => item.Text == "They rose\e[2J", Cancel)
             .AsTask()
-            .WaitAsync(Patience, Cancel);
+            .WaitAsync(MaxWait, Cancel);
         string[] watch = ["runs", "watch", $"{run}", "--database", database];
 
         await using var printed = new StringWriter();
@@ -42,12 +42,12 @@ public sealed class When_a_run_is_watched
         var watching = CoordinationCommand.RunAsync(watch, new Terminal(TextReader.Null, screen, TextWriter.Null), Cancel);
         await Eventually.Until(
             () => Printed().Contains("prices#1/write | They rose?[2J", StringComparison.Ordinal),
-            Patience,
+            MaxWait,
             "the text",
             Cancel
         );
         cues.Send("prices", " by 4 %.", Cues.Finish);
-        (await watching.WaitAsync(Patience, Cancel)).ShouldBe(ExitCode.Ok);
+        (await watching.WaitAsync(MaxWait, Cancel)).ShouldBe(ExitCode.Ok);
         await host.StopAsync(Cancel);
 
         Printed().ShouldContain(" by 4 %.");

@@ -14,7 +14,7 @@ public sealed class When_a_server_is_away
     public async Task It_is_waited_for_and_said_every_five_seconds()
     {
         var looks = 0;
-        var waiting = new Patience(limit: null, time, said.Add).UntilAnswersAsync(
+        var waiting = new ServerWait(limit: null, time, said.Add).UntilAnswersAsync(
             "PostgreSQL",
             _ => Task.FromResult<Finding>(++looks <= 12 ? new Finding.Unavailable("refused") : new Finding.Answers()),
             TestContext.Current.CancellationToken
@@ -33,7 +33,7 @@ public sealed class When_a_server_is_away
     [Fact]
     public async Task A_server_that_answers_at_once_is_not_mentioned()
     {
-        await new Patience(limit: null, time, said.Add).UntilAnswersAsync(
+        await new ServerWait(limit: null, time, said.Add).UntilAnswersAsync(
             "PostgreSQL",
             _ => Task.FromResult<Finding>(new Finding.Answers()),
             TestContext.Current.CancellationToken
@@ -45,7 +45,7 @@ public sealed class When_a_server_is_away
     [Fact]
     public async Task A_limit_ends_the_waiting_with_code_5()
     {
-        var waiting = new Patience(TimeSpan.FromSeconds(2.5), time, said.Add).UntilAnswersAsync(
+        var waiting = new ServerWait(TimeSpan.FromSeconds(2.5), time, said.Add).UntilAnswersAsync(
             "RabbitMQ",
             _ => Task.FromResult<Finding>(new Finding.Unavailable("refused")),
             TestContext.Current.CancellationToken
@@ -63,7 +63,7 @@ public sealed class When_a_server_is_away
         var refusal = new CommandFailure(ExitCode.WrongCredentials, "no");
 
         var failure = await Should.ThrowAsync<CommandFailure>(() =>
-            new Patience(limit: null, time, said.Add).UntilAnswersAsync(
+            new ServerWait(limit: null, time, said.Add).UntilAnswersAsync(
                 "RabbitMQ",
                 _ => Task.FromResult<Finding>(new Finding.Refused(refusal)),
                 TestContext.Current.CancellationToken

@@ -12,11 +12,11 @@ public sealed class When_a_team_asserts_a_caller
     [Fact]
     public async Task The_identity_names_that_team_and_a_child_run_cannot_have_another()
     {
-        await using var street = new Street();
-        await street.InstallAsync();
-        await street.AddAsync("green", "--agents", Street.Vacant);
-        await street.StartHostAsync(_ => { });
-        var team = await street.StartAsync("green", services => services.AddAgent<Witness>(Street.Vacant));
+        await using var installation = new TeamInstallation();
+        await installation.InstallAsync();
+        await installation.AddAsync("green", "--agents", TeamInstallation.Vacant);
+        await installation.StartHostAsync(_ => { });
+        var team = await installation.StartAsync("green", services => services.AddAgent<Witness>(TeamInstallation.Vacant));
         var runs = team.Services.GetRequiredService<RunClient>();
 
         var run = await runs.SubmitAsync(
@@ -28,28 +28,32 @@ public sealed class When_a_team_asserts_a_caller
             Cancel
         );
 
-        (await runs.WaitAsync(run, Street.Patience, Cancel)).Output<string>("look").ShouldStartWith("ann of green");
+        (await runs.WaitAsync(run, TeamInstallation.MaxWait, Cancel)).Output<string>("look").ShouldStartWith("ann of green");
     }
 
     [Fact]
     public async Task The_identity_is_no_fact_so_an_operator_decides_on_the_call_that_needs_it()
     {
-        await using var street = new Street();
-        await street.InstallAsync();
-        await street.AddAsync("green", "--agents", Street.Vacant);
-        await street.StartHostAsync(_ => { });
-        var team = await street.StartAsync("green", services => services.AddAgent<Mailer>(Street.Vacant, agent => agent.Contained = true));
-        var (runs, operators) = (team.Services.GetRequiredService<RunClient>(), street.Host<RunClient>());
+        await using var installation = new TeamInstallation();
+        await installation.InstallAsync();
+        await installation.AddAsync("green", "--agents", TeamInstallation.Vacant);
+        await installation.StartHostAsync(_ => { });
+        var team = await installation.StartAsync(
+            "green",
+            services => services.AddAgent<Mailer>(TeamInstallation.Vacant, agent => agent.Contained = true)
+        );
+        var (runs, operators) = (team.Services.GetRequiredService<RunClient>(), installation.Host<RunClient>());
 
         var run = await runs.SubmitAsync(PlanOf(0), new() { Caller = new() { Subject = "ann" } }, Cancel);
 
-        var question = (await operators.WaitForQuestionAsync(run, Street.Patience, Cancel)).ShouldNotBeNull();
+        var question = (await operators.WaitForQuestionAsync(run, TeamInstallation.MaxWait, Cancel)).ShouldNotBeNull();
         question.Question.ShouldStartWith("The step has no trusted fact of the kind 'caller'");
         await operators.AnswerAsync(run, question.StepId, question.QuestionId, false, "operator", Cancel);
-        (await runs.WaitAsync(run, Street.Patience, Cancel)).Output<string>("look").ShouldBe($"sent; {EffectFunction.Rejected}");
+        (await runs.WaitAsync(run, TeamInstallation.MaxWait, Cancel)).Output<string>("look").ShouldBe($"sent; {EffectFunction.Rejected}");
     }
 
-    private static Contracts.V1.RunPlan PlanOf(int depth) => Plan.Named("look").Step("look", Street.Vacant, new Depth(depth)).Build();
+    private static Contracts.V1.RunPlan PlanOf(int depth) =>
+        Plan.Named("look").Step("look", TeamInstallation.Vacant, new Depth(depth)).Build();
 
     private sealed record Depth(int Left);
 

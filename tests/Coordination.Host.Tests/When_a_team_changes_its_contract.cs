@@ -6,19 +6,19 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Host.Tests;
 
 [Trait("needs", "servers"), Trait("req", "REG-03"), Trait("req", "REG-07")]
-[Collection(OnTheStreet.Name)]
-public sealed class When_a_team_changes_its_contract(Street street)
+[Collection(SharedTeamInstallation.Name)]
+public sealed class When_a_team_changes_its_contract(TeamInstallation installation)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task The_command_shows_its_schema_change_and_deprecation_and_an_operator_retires_the_contract()
     {
-        await street.AddAsync("teal", "--agents", "teal-work");
-        var first = await street.StartAsync("teal", services => services.AddAgent<Echo<Before>>("teal-work"));
+        await installation.AddAsync("teal", "--agents", "teal-work");
+        var first = await installation.StartAsync("teal", services => services.AddAgent<Echo<Before>>("teal-work"));
         await UntilAsync("\"to\"", "show", "teal-work.v1");
         await first.StopAsync(Cancel);
-        await street.StartAsync(
+        await installation.StartAsync(
             "teal",
             services =>
                 services.AddAgent<Echo<After>>("teal-work", agent => agent.Deprecate("teal-work.v1", new(2999, 3, 1), "teal-work.v2"))
@@ -43,21 +43,26 @@ public sealed class When_a_team_changes_its_contract(Street street)
         var plan = Plan.Named("mail").Step("send", "teal-work", new After("ada")).Build();
         await Eventually.Until(
             async () =>
-                (await street.Shop.WaitAsync(await street.Shop.SubmitAsync(plan, null, Cancel), Street.Patience, Cancel)).Reason
-                == "RETIRED_CONTRACT",
-            Street.Patience,
+                (
+                    await installation.Shop.WaitAsync(
+                        await installation.Shop.SubmitAsync(plan, null, Cancel),
+                        TeamInstallation.MaxWait,
+                        Cancel
+                    )
+                ).Reason == "RETIRED_CONTRACT",
+            TeamInstallation.MaxWait,
             "a rejection",
             Cancel
         );
         (await TypeAsync("restore", "teal-work.v1")).Out.ShouldContain("is active.");
     }
 
-    private Task<Typed> TypeAsync(params string[] words) => Typed.RunAsync(["contracts", .. words, "--database", street.Owner]);
+    private Task<Typed> TypeAsync(params string[] words) => Typed.RunAsync(["contracts", .. words, "--database", installation.Owner]);
 
     private async Task<string> UntilAsync(string text, params string[] words)
     {
         var shown = "";
-        await Eventually.Until(async () => (shown = (await TypeAsync(words)).Out).Contains(text), Street.Patience, text, Cancel);
+        await Eventually.Until(async () => (shown = (await TypeAsync(words)).Out).Contains(text), TeamInstallation.MaxWait, text, Cancel);
         return shown;
     }
 

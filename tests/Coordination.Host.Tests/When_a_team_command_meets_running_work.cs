@@ -6,15 +6,15 @@ namespace Coordination.Host.Tests;
 
 /// <summary>Running work uses tables in any order, so a command that holds one while it waits for another can deadlock with it.</summary>
 [Trait("needs", "servers"), Trait("req", "REG-09")]
-[Collection(OnTheStreet.Name)]
-public sealed class When_a_team_command_meets_running_work(Street street) : IAsyncDisposable
+[Collection(SharedTeamInstallation.Name)]
+public sealed class When_a_team_command_meets_running_work(TeamInstallation installation) : IAsyncDisposable
 {
     private const string Waiting = """
         SELECT pid::text FROM pg_stat_activity WHERE datname = current_database() AND (wait_event = 'PgSleep' OR pid IN (
             SELECT pid FROM pg_locks WHERE NOT granted AND mode = 'AccessExclusiveLock' AND relation = 'coordination.retry_budget'::regclass))
         """;
 
-    private readonly NpgsqlDataSource owner = NpgsqlDataSource.Create(street.Owner);
+    private readonly NpgsqlDataSource owner = NpgsqlDataSource.Create(installation.Owner);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -27,7 +27,7 @@ public sealed class When_a_team_command_meets_running_work(Street street) : IAsy
     [InlineData("print")]
     public async Task It_holds_no_table_while_it_waits_for_another(string action)
     {
-        var team = street.NameOf($"busy-{action}");
+        var team = installation.NameOf($"busy-{action}");
         if (action is "change" or "remove")
             await SucceedAsync("add", team, "--agents", $"{team}-old");
         await using var work = await BeginWorkAsync();
@@ -53,10 +53,10 @@ public sealed class When_a_team_command_meets_running_work(Street street) : IAsy
     [Fact]
     public async Task An_interrupted_add_gives_no_access_and_can_be_repeated()
     {
-        var team = street.NameOf("interrupted");
+        var team = installation.NameOf("interrupted");
         var access = $"SELECT '' FROM pg_roles WHERE rolname = 'team-{team}' AND has_schema_privilege(oid, 'coordination', 'USAGE')";
         await using var work = await BeginWorkAsync();
-        var command = street.TypeAsync("add", team, "--agents", team, "--management", street.Management);
+        var command = installation.TypeAsync("add", team, "--agents", team, "--management", installation.Management);
         await UntilWaitingAsync();
 
         await owner.ReadAsync($"SELECT pg_cancel_backend(pid::int)::text FROM ({Waiting}) AS command");
@@ -81,13 +81,13 @@ public sealed class When_a_team_command_meets_running_work(Street street) : IAsy
 
     private async Task SucceedAsync(params string[] words)
     {
-        var typed = await street.TypeAsync([.. words, "--management", street.Management]);
+        var typed = await installation.TypeAsync([.. words, "--management", installation.Management]);
         typed.ExitCode.ShouldBe(ExitCode.Ok, typed.All);
     }
 
     private async Task RunPrintedAsync(string team)
     {
-        var printed = (await street.TypeAsync("add", team, "--agents", team, "--print")).Json.GetProperty("database");
+        var printed = (await installation.TypeAsync("add", team, "--agents", team, "--print")).Json.GetProperty("database");
         await owner.ReadAsync($"BEGIN; {string.Join(";\n", printed.EnumerateArray().Select(one => one.GetString()))}; COMMIT");
     }
 

@@ -9,8 +9,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Host.Tests;
 
 [Trait("needs", "servers"), Trait("req", "RTY-13")]
-[Collection(OnTheStreet.Name)]
-public sealed class When_a_team_joins_its_run(Street street)
+[Collection(SharedTeamInstallation.Name)]
+public sealed class When_a_team_joins_its_run(TeamInstallation installation)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -31,39 +31,42 @@ public sealed class When_a_team_joins_its_run(Street street)
     public async Task Only_that_team_cancels_the_run_by_the_joined_id()
     {
         var (run, joined) = await JoinAsync();
-        var blue = street.Blue.GetRequiredService<RunClient>();
+        var blue = installation.Blue.GetRequiredService<RunClient>();
 
         (await blue.GetAsync(joined, Cancel)).ShouldBeNull();
         await blue.CancelAsync(joined, "blue", cancellationToken: Cancel);
         await Eventually.Until(
             async () =>
-                await street.Host<IDeadLetters>().ListAsync(new LetterFilter { GroupId = run }, 1, Cancel)
+                await installation.Host<IDeadLetters>().ListAsync(new LetterFilter { GroupId = run }, 1, Cancel)
                     is [{ Reason: ReasonCode.SenderMismatch }],
-            Street.Patience,
+            TeamInstallation.MaxWait,
             "the refusal",
             Cancel
         );
-        (await street.Shop.GetAsync(run, Cancel))!.Status.ShouldBe("running");
-        await street.SendAsync("shop", Street.Message(Wire.RunsEndpoint, new CancelRun { RunId = joined, RequestedBy = "shop" }, joined));
+        (await installation.Shop.GetAsync(run, Cancel))!.Status.ShouldBe("running");
+        await installation.SendAsync(
+            "shop",
+            TeamInstallation.Message(Wire.RunsEndpoint, new CancelRun { RunId = joined, RequestedBy = "shop" }, joined)
+        );
 
-        (await street.Shop.WaitAsync(joined, Street.Patience, Cancel)).Status.ShouldBe("cancelled");
+        (await installation.Shop.WaitAsync(joined, TeamInstallation.MaxWait, Cancel)).Status.ShouldBe("cancelled");
     }
 
     private async Task<(Guid Run, Guid Joined)> JoinAsync()
     {
-        var plan = Plan.Named("asks").Step("pay", "red-work", new Street.Parcel(5, "ask"));
+        var plan = Plan.Named("asks").Step("pay", "red-work", new TeamInstallation.Parcel(5, "ask"));
         var scoped = new SubmitOptions { BusinessScope = $"order/{Guid.NewGuid()}" };
-        var run = await street.Shop.SubmitAsync(plan, scoped, Cancel);
+        var run = await installation.Shop.SubmitAsync(plan, scoped, Cancel);
         await Eventually.Until(
             async () => (await TypeAsync("runs", "show", $"{run}")).Contains("runs answer", StringComparison.Ordinal),
-            Street.Patience,
+            TeamInstallation.MaxWait,
             "the question",
             Cancel
         );
-        var joined = await street.Shop.SubmitAsync(plan, scoped, Cancel);
+        var joined = await installation.Shop.SubmitAsync(plan, scoped, Cancel);
         await Eventually.Until(
-            async () => (await street.Shop.GetAsync(joined, Cancel))?.JoinedRunId == run,
-            Street.Patience,
+            async () => (await installation.Shop.GetAsync(joined, Cancel))?.JoinedRunId == run,
+            TeamInstallation.MaxWait,
             "the join",
             Cancel
         );
@@ -72,7 +75,7 @@ public sealed class When_a_team_joins_its_run(Street street)
 
     private async Task<string> TypeAsync(params string[] words)
     {
-        var typed = await Typed.RunAsync([.. words, "--database", street.Owner]);
+        var typed = await Typed.RunAsync([.. words, "--database", installation.Owner]);
         typed.ExitCode.ShouldBe(ExitCode.Ok, typed.All);
         return typed.All;
     }

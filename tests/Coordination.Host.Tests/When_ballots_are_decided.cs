@@ -18,7 +18,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
     : IClassFixture<When_ballots_are_decided.Parliament>
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     [Fact, Trait("req", "VOTE-07"), Trait("req", "VOTE-13")]
     public async Task One_that_waits_for_a_person_shows_what_would_be_done_and_why_and_is_answered_once()
@@ -47,7 +47,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
 
         (await AskAsync($"ballots answer {ballot} refund --note called --by ada")).ExitCode.ShouldBe(ExitCode.Ok);
 
-        var ended = await parliament.Runs.WaitAsync(run, Patience, Cancel);
+        var ended = await parliament.Runs.WaitAsync(run, MaxWait, Cancel);
         ended.Status.ShouldBe("completed", ended.Reason);
         parliament.Paid(run).ShouldBe(1);
         (await AskAsync($"ballots show {ballot}")).Out.ShouldContain("decided: refund, by people");
@@ -56,7 +56,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
         (await AskAsync($"ballots report {ballot} review")).ExitCode.ShouldBe(ExitCode.Ok);
         await Eventually.Until(
             async () => (await AskAsync($"ballots show {ballot} --json")).Out.Contains("review was right", StringComparison.Ordinal),
-            Patience,
+            MaxWait,
             "the report to be recorded",
             Cancel
         );
@@ -96,7 +96,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
         listed.Out.ShouldContain($"coordination ballots show {ballot}");
         (await AskAsync($"runs show {run}")).Out.ShouldContain($"to decide    coordination ballots show {ballot}");
         await AskAsync($"ballots answer {ballot} none");
-        await parliament.Runs.WaitAsync(run, Patience, Cancel);
+        await parliament.Runs.WaitAsync(run, MaxWait, Cancel);
         (await AskAsync("runs list --status waiting")).Out.ShouldNotContain($"{run}");
     }
 
@@ -106,7 +106,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
         var run = await parliament.Runs.SubmitAsync(Plan.Named("post").Step("ask", "asker", new Payment(1)), cancellationToken: Cancel);
         await Eventually.Until(
             async () => (await parliament.Runs.GetQuestionsAsync(run, Cancel)).Count == 1,
-            Patience,
+            MaxWait,
             "the question",
             Cancel
         );
@@ -120,7 +120,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
         refused.ExitCode.ShouldBe(ExitCode.Usage);
         refused.Error.ShouldContain("It must be true or false");
         (await AskAsync($"runs answer {run} ask approval:post#2 true")).ExitCode.ShouldBe(ExitCode.Ok);
-        (await parliament.Runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe("completed");
+        (await parliament.Runs.WaitAsync(run, MaxWait, Cancel)).Status.ShouldBe("completed");
     }
 
     [Fact, Trait("req", "VOTE-04")]
@@ -128,7 +128,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
     {
         var run = await SubmitAsync(flag: null);
 
-        (await parliament.Runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe("completed");
+        (await parliament.Runs.WaitAsync(run, MaxWait, Cancel)).Status.ShouldBe("completed");
         var ballot = (await AskAsync($"ballots list --run {run} --json")).Json[0];
         ballot.GetProperty("status").GetString().ShouldBe("decided");
         ballot.GetProperty("decidedBy").GetString().ShouldBe("votes");
@@ -143,7 +143,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
 
         (await AskAsync($"ballots answer {ballot} none")).ExitCode.ShouldBe(ExitCode.Ok);
 
-        (await parliament.Runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe("failed");
+        (await parliament.Runs.WaitAsync(run, MaxWait, Cancel)).Status.ShouldBe("failed");
         parliament.Paid(run).ShouldBe(0);
     }
 
@@ -174,7 +174,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
         var run = await SubmitAsync("fraud");
         var ballot = await WaitingAsync(run);
         await AskAsync($"ballots answer {ballot} refund --note called --by ada");
-        await parliament.Runs.WaitAsync(run, Patience, Cancel);
+        await parliament.Runs.WaitAsync(run, MaxWait, Cancel);
 
         (await new Eraser(parliament.Units).EraseAsync(run, Cancel)).Faults.ShouldBeEmpty();
 
@@ -264,7 +264,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
         IReadOnlyList<BallotInfo> waiting = [];
         await Eventually.Until(
             async () => (waiting = await parliament.Ballots.ListAsync("people", run, cancellationToken: Cancel)).Count == 1,
-            Patience,
+            MaxWait,
             "the ballot to wait for a person",
             Cancel
         );
@@ -351,7 +351,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
             await host.StartAsync(Cancel);
             await Eventually.Until(
                 async () => (await Runs.GetAgentTypesAsync(Cancel)).Count == 5,
-                Patience,
+                MaxWait,
                 "all agent types to be announced",
                 Cancel
             );

@@ -22,7 +22,7 @@ public sealed class When_only_some_processes_have_ICU : IDisposable
           "policies": [{ "name": "pay", "tier": "T1", "rule": "majority", "voters": ["a", "b", "c"] }] }
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private readonly string folder = Directory.CreateTempSubdirectory("icu-").FullName;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -41,14 +41,14 @@ public sealed class When_only_some_processes_have_ICU : IDisposable
         {
             await Eventually.Until(
                 async () => host.HasExited || (await Typed.RunAsync("health", "--url", url)).ExitCode == ExitCode.Ok,
-                Patience,
+                MaxWait,
                 "the host to be ready",
                 Cancel
             );
             host.HasExited.ShouldBeFalse();
             var run = await PayAsync(database, broker);
             using var export = StartWithoutIcu("runs", "export", $"{run}", "--to", file, "--database", database);
-            await export.WaitForExitAsync(Cancel).WaitAsync(Patience, Cancel);
+            await export.WaitForExitAsync(Cancel).WaitAsync(MaxWait, Cancel);
             TestAgentContext.FromExport(file, "pay").RunId.ShouldBe(run);
         }
         finally
@@ -106,7 +106,7 @@ public sealed class When_only_some_processes_have_ICU : IDisposable
         try
         {
             var runs = worker.Services.GetRequiredService<RunClient>();
-            await Eventually.Until(async () => (await runs.GetAgentTypesAsync(Cancel)).Count == 4, Patience, "all agent types", Cancel);
+            await Eventually.Until(async () => (await runs.GetAgentTypesAsync(Cancel)).Count == 4, MaxWait, "all agent types", Cancel);
             var decision = new DecisionPlan
             {
                 Policy = "pay",
@@ -121,11 +121,11 @@ public sealed class When_only_some_processes_have_ICU : IDisposable
             var ballots = worker.Services.GetRequiredService<BallotClient>();
             await Eventually.Until(
                 async () => (await ballots.ListAsync("decided", run, cancellationToken: Cancel)).Count == 1,
-                Patience,
+                MaxWait,
                 "the votes to count",
                 Cancel
             );
-            var ended = await runs.WaitAsync(run, Patience, Cancel);
+            var ended = await runs.WaitAsync(run, MaxWait, Cancel);
             ended.Status.ShouldBe("completed", ended.Reason);
             return run;
         }

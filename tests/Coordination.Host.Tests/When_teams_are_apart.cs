@@ -12,8 +12,8 @@ namespace Coordination.Host.Tests;
 
 /// <summary>Each team has its own user of the broker and its own role of the database, and does its own work with them and nothing else.</summary>
 [Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09")]
-[Collection(OnTheStreet.Name)]
-public sealed class When_teams_are_apart(Street street)
+[Collection(SharedTeamInstallation.Name)]
+public sealed class When_teams_are_apart(TeamInstallation installation)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -121,28 +121,30 @@ public sealed class When_teams_are_apart(Street street)
     [Fact]
     public async Task A_run_goes_through_the_agents_of_several_and_only_who_submitted_it_sees_it()
     {
-        var run = await street.Shop.SubmitAsync(
-            Plan.Named("both").Step("quick", "red-work", new Street.Parcel(5)).Step("slow", "blue-work", new Street.Parcel(7))
+        var run = await installation.Shop.SubmitAsync(
+            Plan.Named("both")
+                .Step("quick", "red-work", new TeamInstallation.Parcel(5))
+                .Step("slow", "blue-work", new TeamInstallation.Parcel(7))
         );
-        street.Open(run);
+        installation.Open(run);
 
-        var ended = await street.Shop.WaitAsync(run, Street.Patience, Cancel);
+        var ended = await installation.Shop.WaitAsync(run, TeamInstallation.MaxWait, Cancel);
 
         ended.Status.ShouldBe("completed", ended.Reason);
         ended.Outputs.Count.ShouldBeGreaterThan(0);
-        (await street.Blue.GetRequiredService<RunClient>().GetAsync(run, Cancel)).ShouldBeNull();
-        (await street.Host<RunClient>().GetAsync(run, Cancel))!.Status.ShouldBe("completed");
+        (await installation.Blue.GetRequiredService<RunClient>().GetAsync(run, Cancel)).ShouldBeNull();
+        (await installation.Host<RunClient>().GetAsync(run, Cancel))!.Status.ShouldBe("completed");
     }
 
     [Fact]
     public async Task Votes_of_several_decide_and_the_agent_does_what_was_decided()
     {
-        var run = await street.Shop.SubmitAsync(
+        var run = await installation.Shop.SubmitAsync(
             Plan.Named("decided")
                 .Step(
                     "pay",
                     "red-work",
-                    new Street.Parcel(5),
+                    new TeamInstallation.Parcel(5),
                     decision: new DecisionPlan
                     {
                         Policy = "refund",
@@ -153,7 +155,7 @@ public sealed class When_teams_are_apart(Street street)
                 )
         );
 
-        var ended = await street.Shop.WaitAsync(run, Street.Patience, Cancel);
+        var ended = await installation.Shop.WaitAsync(run, TeamInstallation.MaxWait, Cancel);
 
         ended.Status.ShouldBe("completed", ended.Reason);
     }
@@ -164,29 +166,29 @@ public sealed class When_teams_are_apart(Street street)
     {
         var run = await SlowAsync();
         var (endpoint, message) = Forged[what](run);
-        var (sent, stored) = (Street.Message(endpoint, message, run), Street.Message(endpoint, message, run));
+        var (sent, stored) = (TeamInstallation.Message(endpoint, message, run), TeamInstallation.Message(endpoint, message, run));
 
-        await street.SendAsync("red", sent);
-        await street.StoreAsync("red", stored);
+        await installation.SendAsync("red", sent);
+        await installation.StoreAsync("red", stored);
 
         foreach (var attempt in new[] { sent, stored })
         {
-            var letter = await street.ParkedAsync(attempt);
+            var letter = await installation.ParkedAsync(attempt);
             letter.Reason.ShouldBe(ReasonCode.SenderMismatch, letter.Detail);
             // Whoever tries it again does not become its sender.
-            (await street.Host<IDeadLetters>().RetryAsync(letter.Id, "ada", Cancel)).ShouldBeTrue();
-            (await street.ParkedAsync(attempt)).Reason.ShouldBe(ReasonCode.SenderMismatch);
+            (await installation.Host<IDeadLetters>().RetryAsync(letter.Id, "ada", Cancel)).ShouldBeTrue();
+            (await installation.ParkedAsync(attempt)).Reason.ShouldBe(ReasonCode.SenderMismatch);
         }
-        (await street.Shop.GetAsync(run, Cancel))!.Status.ShouldBe("running");
-        street.Open(run);
-        (await street.Shop.WaitAsync(run, Street.Patience, Cancel)).Status.ShouldBe("completed");
+        (await installation.Shop.GetAsync(run, Cancel))!.Status.ShouldBe("running");
+        installation.Open(run);
+        (await installation.Shop.WaitAsync(run, TeamInstallation.MaxWait, Cancel)).Status.ShouldBe("completed");
     }
 
     [Fact]
     public async Task A_row_for_another_team_s_agents_is_not_passed_on()
     {
         var run = await SlowAsync();
-        var order = Street.Message(
+        var order = TeamInstallation.Message(
             Wire.AgentEndpoint("blue-work"),
             new ExecuteStep
             {
@@ -200,55 +202,55 @@ public sealed class When_teams_are_apart(Street street)
             run
         );
 
-        await street.StoreAsync("red", order);
+        await installation.StoreAsync("red", order);
 
-        (await street.ParkedAsync(order)).Reason.ShouldBe(ReasonCode.SenderMismatch);
-        street.Open(run);
-        (await street.Shop.WaitAsync(run, Street.Patience, Cancel)).Status.ShouldBe("completed");
+        (await installation.ParkedAsync(order)).Reason.ShouldBe(ReasonCode.SenderMismatch);
+        installation.Open(run);
+        (await installation.Shop.WaitAsync(run, TeamInstallation.MaxWait, Cancel)).Status.ShouldBe("completed");
     }
 
     [Fact]
     public async Task A_team_speaks_for_no_other_tenant()
     {
         var run = Guid.CreateVersion7();
-        var submission = Street.Message(
+        var submission = TeamInstallation.Message(
             Wire.RunsEndpoint,
             new SubmitRun
             {
                 RunId = run,
                 Requester = "red",
-                Plan = Plan.Named("other").Step("one", "red-work", new Street.Parcel(1)),
+                Plan = Plan.Named("other").Step("one", "red-work", new TeamInstallation.Parcel(1)),
             },
             run,
             tenant: "other"
         );
 
-        await street.SendAsync("red", submission);
+        await installation.SendAsync("red", submission);
 
-        (await street.ParkedAsync(submission)).Reason.ShouldBe(ReasonCode.SenderMismatch);
+        (await installation.ParkedAsync(submission)).Reason.ShouldBe(ReasonCode.SenderMismatch);
     }
 
     [Fact]
     public async Task A_team_of_a_tenant_does_the_tenant_s_work_without_naming_it()
     {
-        await street.AddAsync("venus", "--agents", "venus-work", "--tenant", "venus");
-        var client = (await street.StartAsync("venus", "venus-work")).GetRequiredService<RunClient>();
+        await installation.AddAsync("venus", "--agents", "venus-work", "--tenant", "venus");
+        var client = (await installation.StartAsync("venus", "venus-work")).GetRequiredService<RunClient>();
         await Eventually.Until(
             async () => (await client.GetAgentTypesAsync(Cancel)).Contains("venus-work"),
-            Street.Patience,
+            TeamInstallation.MaxWait,
             "the agent to be announced",
             Cancel
         );
 
-        var run = await client.SubmitAsync(Plan.Named("theirs").Step("one", "venus-work", new Street.Parcel(1)), null, Cancel);
+        var run = await client.SubmitAsync(Plan.Named("theirs").Step("one", "venus-work", new TeamInstallation.Parcel(1)), null, Cancel);
 
-        (await client.WaitAsync(run, Street.Patience, Cancel)).Status.ShouldBe("completed");
-        await using var owner = NpgsqlDataSource.Create(street.Owner);
+        (await client.WaitAsync(run, TeamInstallation.MaxWait, Cancel)).Status.ShouldBe("completed");
+        await using var owner = NpgsqlDataSource.Create(installation.Owner);
         (await owner.ReadAsync($"SELECT tenant FROM coordination.run WHERE run_id = '{run}'")).ShouldBe(["venus"]);
-        (await Typed.RunAsync("runs", "show", $"{run}", "--database", street.Owner)).Out.ShouldContain("tenant       venus");
+        (await Typed.RunAsync("runs", "show", $"{run}", "--database", installation.Owner)).Out.ShouldContain("tenant       venus");
         await Should.ThrowAsync<ArgumentException>(() =>
             client.SubmitAsync(
-                Plan.Named("theirs").Step("one", "venus-work", new Street.Parcel(1)),
+                Plan.Named("theirs").Step("one", "venus-work", new TeamInstallation.Parcel(1)),
                 new SubmitOptions { Tenant = "Venus!" },
                 Cancel
             )
@@ -258,11 +260,11 @@ public sealed class When_teams_are_apart(Street street)
     [Fact]
     public async Task An_agent_is_sent_no_work_of_a_tenant_that_its_team_is_not_for()
     {
-        var plan = Plan.Named("other").Step("one", "red-work", new Street.Parcel(1, "secret of mars"));
+        var plan = Plan.Named("other").Step("one", "red-work", new TeamInstallation.Parcel(1, "secret of mars"));
 
-        var run = await street.Host<RunClient>().SubmitAsync(plan, new SubmitOptions { Tenant = "mars" }, Cancel);
+        var run = await installation.Host<RunClient>().SubmitAsync(plan, new SubmitOptions { Tenant = "mars" }, Cancel);
 
-        var refused = await street.Host<RunClient>().WaitAsync(run, Street.Patience, Cancel);
+        var refused = await installation.Host<RunClient>().WaitAsync(run, TeamInstallation.MaxWait, Cancel);
         (refused.Status, refused.Reason).ShouldBe(("rejected", ReasonCode.AdmissionDenied));
         $"{refused.Problems}".ShouldContain("does not work for tenant");
     }
@@ -270,7 +272,7 @@ public sealed class When_teams_are_apart(Street street)
     [Fact]
     public async Task A_voter_is_asked_by_no_tenant_that_its_team_is_not_for()
     {
-        var ballots = street.Host<BallotClient>();
+        var ballots = installation.Host<BallotClient>();
         var ballot = await ballots.OpenAsync(
             new BallotRequest
             {
@@ -283,15 +285,15 @@ public sealed class When_teams_are_apart(Street street)
             Cancel
         );
 
-        (await ballots.WaitAsync(ballot, Street.Patience, Cancel)).Status.ShouldBe("refused");
+        (await ballots.WaitAsync(ballot, TeamInstallation.MaxWait, Cancel)).Status.ShouldBe("refused");
     }
 
     [Fact]
     public async Task A_message_that_names_no_user_is_nobody_s()
     {
         var run = Guid.CreateVersion7();
-        var message = Street.Message(Wire.RunsEndpoint, new CancelRun { RunId = run, RequestedBy = "nobody" }, run);
-        await using var connection = await street.ConnectAsync("red");
+        var message = TeamInstallation.Message(Wire.RunsEndpoint, new CancelRun { RunId = run, RequestedBy = "nobody" }, run);
+        await using var connection = await installation.ConnectAsync("red");
         await using var channel = await connection.CreateChannelAsync(cancellationToken: Cancel);
         var properties = new BasicProperties
         {
@@ -302,16 +304,16 @@ public sealed class When_teams_are_apart(Street street)
 
         await channel.BasicPublishAsync(Wire.RunsEndpoint, "", mandatory: true, properties, message.Body, Cancel);
 
-        (await street.ParkedAsync(message)).Reason.ShouldBe(ReasonCode.UnregisteredSender);
+        (await installation.ParkedAsync(message)).Reason.ShouldBe(ReasonCode.UnregisteredSender);
     }
 
     [Fact]
     public async Task A_team_sees_no_row_of_another_s_work_and_cannot_say_that_another_wrote_its_own()
     {
         var run = await SlowAsync();
-        await using var owner = NpgsqlDataSource.Create(street.Owner);
-        await using var red = NpgsqlDataSource.Create(street.Logins["red"].Database);
-        await using var blue = NpgsqlDataSource.Create(street.Logins["blue"].Database);
+        await using var owner = NpgsqlDataSource.Create(installation.Owner);
+        await using var red = NpgsqlDataSource.Create(installation.Logins["red"].Database);
+        await using var blue = NpgsqlDataSource.Create(installation.Logins["blue"].Database);
         var claims = $"SELECT agent_type FROM coordination.step_claim WHERE run_id = '{run}' AND step_id = 'slow'";
 
         (await owner.ReadAsync(claims)).ShouldBe(["blue-work"]);
@@ -321,8 +323,8 @@ public sealed class When_teams_are_apart(Street street)
         await red.ShouldRefuseAsync("UPDATE coordination.outbox SET written_by = 'postgres'");
         await red.ShouldRefuseAsync("SELECT * FROM coordination.ballot");
         await red.ShouldRefuseAsync("SELECT * FROM coordination.run");
-        street.Open(run);
-        await street.Shop.WaitAsync(run, Street.Patience, Cancel);
+        installation.Open(run);
+        await installation.Shop.WaitAsync(run, TeamInstallation.MaxWait, Cancel);
     }
 
     [Theory]
@@ -338,7 +340,7 @@ public sealed class When_teams_are_apart(Street street)
             name,
             .. more.Split(' ', StringSplitOptions.RemoveEmptyEntries),
             "--database",
-            street.Owner,
+            installation.Owner,
         ]);
 
         typed.ExitCode.ShouldBe(ExitCode.Usage, typed.All);
@@ -348,11 +350,11 @@ public sealed class When_teams_are_apart(Street street)
     /// <summary>A run of the shop that blue is at work on.</summary>
     private async Task<Guid> SlowAsync()
     {
-        var run = await street.Shop.SubmitAsync(Plan.Named("slow").Step("slow", "blue-work", new Street.Parcel(7)));
-        await using var source = NpgsqlDataSource.Create(street.Owner);
+        var run = await installation.Shop.SubmitAsync(Plan.Named("slow").Step("slow", "blue-work", new TeamInstallation.Parcel(7)));
+        await using var source = NpgsqlDataSource.Create(installation.Owner);
         await Eventually.Until(
             async () => (await source.ReadAsync($"SELECT state FROM coordination.step_claim WHERE run_id = '{run}'")).Count == 1,
-            Street.Patience,
+            TeamInstallation.MaxWait,
             "blue to take the step",
             Cancel
         );

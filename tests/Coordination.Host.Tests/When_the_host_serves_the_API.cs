@@ -15,7 +15,7 @@ namespace Coordination.Host.Tests;
 public sealed class When_the_host_serves_the_API : IDisposable
 {
     private const string Hash = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(40);
     private readonly string folder = Directory.CreateTempSubdirectory("coordination-").FullName;
     private readonly string url = $"http://127.0.0.1:{FreePort.Next()}";
     private readonly Dictionary<string, string?> settings = new(StringComparer.Ordinal);
@@ -65,7 +65,7 @@ public sealed class When_the_host_serves_the_API : IDisposable
         var unanswered = await receiver.NextAsync();
 
         var repeating = SubmitAsync(token, "piano", "--retry", "40", "--retry-all-errors", "--retry-delay", "1");
-        await gate.Entered.Task.WaitAsync(Patience, Cancel);
+        await gate.Entered.Task.WaitAsync(MaxWait, Cancel);
         host.Kill();
         await host.WaitForExitAsync(Cancel);
         // Skips the backoff of the delivery that the crash has interrupted.
@@ -102,7 +102,7 @@ public sealed class When_the_host_serves_the_API : IDisposable
         settings["Coordination__Monitor__Oidc__Authority"] = provider.Address;
         settings["Coordination__Monitor__Oidc__ClientId"] = Provider.Client;
         settings["Coordination__Monitor__Oidc__Roles__support"] = "operator";
-        using var stop = new CancellationTokenSource(Patience);
+        using var stop = new CancellationTokenSource(MaxWait);
         var host = Task.Run(() => Typed.RunAsync(settings, ["host", "--migrate"], cancellationToken: stop.Token), Cancel);
         try
         {
@@ -148,7 +148,7 @@ public sealed class When_the_host_serves_the_API : IDisposable
         var uploads = Task.WhenAll(Enumerable.Range(0, 400).Select(_ => StallAsync()));
 
         // Sixteen of them fit into the caller's 16 MB.
-        await Eventually.Until(() => statuses.Count >= 384, Patience, "the refusals", Cancel);
+        await Eventually.Until(() => statuses.Count >= 384, MaxWait, "the refusals", Cancel);
         (await SubmitAsync(other, "letter")).Status.ShouldBe("202");
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         http.DefaultRequestHeaders.Add("Authorization", $"Bearer {other}");
@@ -241,7 +241,7 @@ public sealed class When_the_host_serves_the_API : IDisposable
     {
         await Eventually.Until(
             async () => hasEnded() || (await Typed.RunAsync("health", "--url", url)).ExitCode == ExitCode.Ok,
-            Patience,
+            MaxWait,
             "the host to be ready",
             Cancel
         );
@@ -260,7 +260,7 @@ public sealed class When_the_host_serves_the_API : IDisposable
                 $"{url}/api/v1/agents/pack/runs?wait={(item == "later" ? 0 : 25)}",
             ]
         );
-        var output = await curl.StandardOutput.ReadToEndAsync(Cancel).WaitAsync(Patience, Cancel);
+        var output = await curl.StandardOutput.ReadToEndAsync(Cancel).WaitAsync(MaxWait, Cancel);
         return (output[^3..], output[..^3]);
     }
 

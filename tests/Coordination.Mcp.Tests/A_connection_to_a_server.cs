@@ -30,7 +30,7 @@ public sealed class A_connection_to_a_server
         site.Replace("mcp.lock.json", "\"owner\":", "\"perTenant\": true, \"owner\":");
         var mail = site.Load(options => options.MaxTenantConnections = 1);
         var first = new TestAgentContext { Tenant = "t1" }.CallMcpAsync(mail, "send", new { to = "ada", act = "wait" });
-        await Eventually.Until(() => site.Calls.Count == 1, Site.Patience, "the first call", TestContext.Current.CancellationToken);
+        await Eventually.Until(() => site.Calls.Count == 1, Site.MaxWait, "the first call", TestContext.Current.CancellationToken);
 
         var second = new TestAgentContext { Tenant = "t2" }.CallMcpAsync(mail, "send", new { to = "bob" });
         site.Touch("go");

@@ -12,7 +12,7 @@ namespace Coordination.Mcp.Tests;
 internal sealed class Site : IAsyncDisposable
 {
     public const string Token = "hunter2-hunter2";
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     public static readonly string Servers = Path.Combine(ManualBlock.Root, "tests", "Coordination.Mcp.Tests", "servers");
     public static readonly string Script = Path.Combine(Servers, "mail.mjs");
 
@@ -53,7 +53,7 @@ internal sealed class Site : IAsyncDisposable
                     UseShellExecute = false,
                 }
             )!;
-            var port = await site.http.StandardOutput.ReadLineAsync().WaitAsync(Patience);
+            var port = await site.http.StandardOutput.ReadLineAsync().WaitAsync(MaxWait);
             address = ["--url", $"http://127.0.0.1:{port}/mcp", "--header", "Authorization: Bearer ${MAIL_TOKEN}"];
         }
 

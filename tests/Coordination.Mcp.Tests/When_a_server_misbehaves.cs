@@ -24,7 +24,7 @@ public sealed class When_a_server_misbehaves
         await using var site = await Site.PinnedAsync(transport);
         var mail = site.Load();
         var parallel = new TestAgentContext().CallMcpAsync(mail, "send", new { to = "bob", act = "wait" });
-        await Eventually.Until(() => site.Calls.Count == 1, Site.Patience, "the parallel call");
+        await Eventually.Until(() => site.Calls.Count == 1, Site.MaxWait, "the parallel call");
 
         var doubt = await Should.ThrowAsync<InputRequiredException>(
             new TestAgentContext().CallMcpAsync(mail, "send", new { to = "ada", act })
@@ -78,8 +78,8 @@ public sealed class When_a_server_misbehaves
         // Only the frozen process gets little time.
         options.ConnectTimeout = TimeSpan.FromMilliseconds(100);
         var replaced = new TestAgentContext().CallMcpAsync(mail, "status");
-        await Eventually.Until(() => !Site.IsRunning(site.Log("starts")[0]), Site.Patience, "the frozen process to be killed");
-        options.ConnectTimeout = Site.Patience;
+        await Eventually.Until(() => !Site.IsRunning(site.Log("starts")[0]), Site.MaxWait, "the frozen process to be killed");
+        options.ConnectTimeout = Site.MaxWait;
         await ((Task)replaced).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
         (await new TestAgentContext().CallMcpAsync(mail, "status")).IsError.ShouldBeFalse();
@@ -111,7 +111,7 @@ public sealed class When_a_server_misbehaves
                 site.McpAsync("check", "--connect-timeout", "0.5"),
                 site.McpAsync("pin", "mute", "--connect-timeout", "0.5", "--", "sleep", "600")
             )
-            .WaitAsync(Site.Patience);
+            .WaitAsync(Site.MaxWait);
 
         checks.ShouldAllBe(check => check.ExitCode == 5 && check.Text.Contains("did not answer in time", StringComparison.Ordinal));
     }
@@ -188,7 +188,7 @@ public sealed class When_a_server_misbehaves
             (await new TestAgentContext().CallMcpAsync(mail, "status", new { act = "noisy" })).Text.ShouldBe("quiet");
             await Eventually.Until(
                 () => log.Any(line => line.Contains("dropped", StringComparison.Ordinal)),
-                Site.Patience,
+                Site.MaxWait,
                 "the limit of the log"
             );
         }
@@ -198,7 +198,7 @@ public sealed class When_a_server_misbehaves
         start["env"]!["COORDINATION_MCP_TEST_SECRET"].ShouldBeNull();
         log.Count.ShouldBeLessThan(400);
         log.ShouldAllBe(line => line.Length < 1_100 && !line.Contains(Site.Token, StringComparison.Ordinal));
-        await Eventually.Until(() => !Site.IsRunning(start), Site.Patience, "the server to end with its worker");
+        await Eventually.Until(() => !Site.IsRunning(start), Site.MaxWait, "the server to end with its worker");
     }
 
     private sealed class Lines : ConcurrentQueue<string>, ILogger<PinnedServer>

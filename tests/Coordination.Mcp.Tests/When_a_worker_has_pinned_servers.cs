@@ -68,7 +68,7 @@ public sealed class When_a_worker_has_pinned_servers
                 (await worker.Get<BackendAdmin>().ListAsync(CancellationToken.None)).Any(backend =>
                     backend is { Name: "mcp:mail", State: "open" }
                 ),
-            Site.Patience,
+            Site.MaxWait,
             "the breaker to open"
         );
         (await worker.Runs.GetQuestionsAsync(runs[0])).ShouldBeEmpty();

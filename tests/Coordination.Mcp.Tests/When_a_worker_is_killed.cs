@@ -45,7 +45,7 @@ public sealed class When_a_worker_is_killed
 
         using (var first = Start(site, "Coordination.Mcp.Worker.dll", $"{provider.Endpoint}", run))
         {
-            await KillAfterAsync(first, afterCall.Task.WaitAsync(Site.Patience));
+            await KillAfterAsync(first, afterCall.Task.WaitAsync(Site.MaxWait));
             killed.SetResult();
         }
 
@@ -66,7 +66,7 @@ public sealed class When_a_worker_is_killed
 
         using (var first = Start(site, "Coordination.Mcp.Worker.dll", $"{provider.Endpoint}", run))
         {
-            await KillAfterAsync(first, Eventually.Until(() => site.Log("forks").Count == 1, Site.Patience, "the call"));
+            await KillAfterAsync(first, Eventually.Until(() => site.Log("forks").Count == 1, Site.MaxWait, "the call"));
         }
 
         using var second = Start(site, "Coordination.Mcp.Worker.dll", $"{provider.Endpoint}", run);
@@ -75,7 +75,7 @@ public sealed class When_a_worker_is_killed
         site.Calls.Count.ShouldBe(1);
         // Only Linux gives the server a process group of its own.
         var ended = OperatingSystem.IsLinux() ? site.Log("starts") : [.. site.Log("starts").SkipLast(1)];
-        await Eventually.Until(() => !ended.Any(Site.IsRunning), Site.Patience, "the server to end");
+        await Eventually.Until(() => !ended.Any(Site.IsRunning), Site.MaxWait, "the server to end");
     }
 
     private static Process Start(Site site, string program, params string[] arguments) =>
@@ -91,7 +91,7 @@ public sealed class When_a_worker_is_killed
     private static async Task<string> OutputAsync(Process process)
     {
         var output = process.StandardOutput.ReadToEndAsync();
-        await KillAfterAsync(process, process.WaitForExitAsync().WaitAsync(Site.Patience));
+        await KillAfterAsync(process, process.WaitForExitAsync().WaitAsync(Site.MaxWait));
         return (await output).Trim();
     }
 

@@ -15,7 +15,7 @@ public sealed record Done(string Text);
 /// <summary>A host and a worker in one process on a SQLite file or on servers. Its agent type "agent" runs the code that a test registers under the job's name.</summary>
 internal sealed class Embedded : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-models-");
     private readonly ConcurrentDictionary<string, Func<AgentContext, Task<string>>> jobs = new();
@@ -67,7 +67,7 @@ internal sealed class Embedded : IAsyncDisposable
 
     public Task<Guid> SubmitAsync(Func<AgentContext, Task<string>> code) => Runs.SubmitAsync(PlanOf(Define(code)));
 
-    public Task<RunInfo> EndAsync(Guid run) => Runs.WaitAsync(run, Patience);
+    public Task<RunInfo> EndAsync(Guid run) => Runs.WaitAsync(run, MaxWait);
 
     /// <summary>The output of a run that must complete without a further question.</summary>
     public async Task<string> OutputAsync(Guid run)
@@ -86,7 +86,7 @@ internal sealed class Embedded : IAsyncDisposable
     {
         var question = await QuestionAsync(run);
         await Runs.AnswerAsync(run, question.StepId, question.QuestionId, answer, "ada");
-        await Eventually.Until(async () => !(await Runs.GetQuestionsAsync(run)).Contains(question), Patience, "the run to take the answer");
+        await Eventually.Until(async () => !(await Runs.GetQuestionsAsync(run)).Contains(question), MaxWait, "the run to take the answer");
         return question;
     }
 
@@ -100,7 +100,7 @@ internal sealed class Embedded : IAsyncDisposable
                 (await TextsAsync($"SELECT {column} FROM {Units.Dialect.Table("coord_v1_steps")} WHERE run_id = @run", run)).Any(text =>
                     text.Contains(part)
                 ),
-            Patience,
+            MaxWait,
             $"a step's {column} to say '{part}'"
         );
 
@@ -122,7 +122,7 @@ internal sealed class Embedded : IAsyncDisposable
         IReadOnlyList<OpenQuestion> open = [];
         await Eventually.Until(
             async () => (open = await Runs.GetQuestionsAsync(run)).Count > 0 || await Runs.GetAsync(run) is { IsTerminal: true },
-            Patience,
+            MaxWait,
             "a question or the run's end"
         );
         return open.Count > 0 ? open[0] : null;

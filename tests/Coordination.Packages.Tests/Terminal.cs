@@ -52,13 +52,13 @@ internal sealed class Terminal : IDisposable
     /// <summary>Types a block and waits for its end.</summary>
     /// <returns>What it printed.</returns>
     /// <exception cref="InvalidOperationException">One of its commands failed.</exception>
-    public async Task<string> TypeAsync(string block, TimeSpan patience, CancellationToken cancellationToken)
+    public async Task<string> TypeAsync(string block, TimeSpan maxWait, CancellationToken cancellationToken)
     {
         var before = Output.Length;
         var end = $"{End}{Begin(block)}";
         await Coordination.Testing.Eventually.Until(
             () => shell.HasExited || Output.IndexOf(end, before, StringComparison.Ordinal) >= 0,
-            patience,
+            maxWait,
             $"the end of\n{block}\nIt printed:\n{Output[before..]}",
             cancellationToken
         );

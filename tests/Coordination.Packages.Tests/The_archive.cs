@@ -25,8 +25,8 @@ public sealed class The_archive : IAsyncDisposable
           .then(response => response.text()).then(console.log)
         """;
 
-    private static readonly TimeSpan BuildPatience = TimeSpan.FromMinutes(15);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan BuildTimeout = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-archive-");
     private readonly string name = $"coordination-archive-test-{Environment.ProcessId}";
@@ -73,7 +73,7 @@ public sealed class The_archive : IAsyncDisposable
 
         await Eventually.Until(
             async () => JsonElement.Parse(await RequestAsync($"api/v1/runs/{run}?wait=25")).GetProperty("status").ValueEquals("completed"),
-            Patience,
+            MaxWait,
             "the run to complete",
             Cancel
         );
@@ -88,7 +88,7 @@ public sealed class The_archive : IAsyncDisposable
         {
             await cleaner.TypeAsync(
                 $"docker rm --force {name} || true\ndocker image rm {name} {name}-command || true\n",
-                Patience,
+                MaxWait,
                 CancellationToken.None
             );
         }
@@ -98,14 +98,14 @@ public sealed class The_archive : IAsyncDisposable
     private async Task BuildImageAsync()
     {
         var page = new PageInHand("docs/operating/packages.md");
-        await TypeAsync(page.Next("pack.sh"), BuildPatience);
-        await TypeAsync("CLONE/.github/scripts/smoke-test.sh . linux-x64", BuildPatience);
+        await TypeAsync(page.Next("pack.sh"), BuildTimeout);
+        await TypeAsync("CLONE/.github/scripts/smoke-test.sh . linux-x64", BuildTimeout);
         await TypeAsync(page.Next("tar -xzf"));
-        await TypeAsync("npm init -y && npm pkg set type=module && npm install ./coordination-agents-*.tgz openai zod", BuildPatience);
+        await TypeAsync("npm init -y && npm pkg set type=module && npm install ./coordination-agents-*.tgz openai zod", BuildTimeout);
         var agent = new PageInHand("docs/guides/typescript.md").File("agent.ts");
         await File.WriteAllTextAsync(Path.Combine(folder.FullName, "agent.ts"), agent, Cancel);
         await File.WriteAllTextAsync(Path.Combine(folder.FullName, "Dockerfile"), Localize(page.File("Dockerfile")), Cancel);
-        await TypeAsync(page.Next("docker import"), BuildPatience);
+        await TypeAsync(page.Next("docker import"), BuildTimeout);
     }
 
     /// <summary>Starts the container, and waits until <c>dev</c> has printed its example request that many times.</summary>
@@ -114,7 +114,7 @@ public sealed class The_archive : IAsyncDisposable
         await TypeAsync($"docker start {name}");
         await Eventually.Until(
             async () => (await TypeAsync($"docker logs {name}")).AsSpan().Count("curl ") >= times,
-            Patience,
+            MaxWait,
             "dev to start",
             Cancel
         );
@@ -125,8 +125,8 @@ public sealed class The_archive : IAsyncDisposable
 
     private Task<string> InsideAsync(string command) => TypeAsync($"docker exec {name} sh -c '{command}'");
 
-    private async Task<string> TypeAsync(string block, TimeSpan? patience = null) =>
-        (await terminal.TypeAsync(Localize(block) + "\n", patience ?? Patience, Cancel)).Trim();
+    private async Task<string> TypeAsync(string block, TimeSpan? maxWait = null) =>
+        (await terminal.TypeAsync(Localize(block) + "\n", maxWait ?? MaxWait, Cancel)).Trim();
 
     /// <summary>Replaces the page's clone, architecture and image names with this test's.</summary>
     private string Localize(string text) =>

@@ -8,7 +8,7 @@ namespace Coordination.Packages.Tests;
 public sealed partial class The_first_pages : IAsyncDisposable
 {
     private const string Pack = "dotnet pack coordination -o packages\n";
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(20);
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-newcomer-");
     private readonly List<Terminal> terminals = [];
     private Terminal? host;
@@ -55,7 +55,7 @@ public sealed partial class The_first_pages : IAsyncDisposable
             foreach (var port in new[] { "5672", "5432" })
                 await last.TypeAsync(
                     $"docker ps -q --filter publish={ports[port]} | xargs -r docker rm -fv",
-                    Patience,
+                    MaxWait,
                     CancellationToken.None
                 );
         }
@@ -192,7 +192,7 @@ public sealed partial class The_first_pages : IAsyncDisposable
         var page = new Uri($"http://127.0.0.1:{ports[port]}/coordination/");
         await Eventually.Until(
             async () => (await http.GetStringAsync(page, Cancel)).Contains("<html", StringComparison.Ordinal),
-            Patience,
+            MaxWait,
             $"the monitor's page. {terminal.Output}",
             Cancel
         );
@@ -248,7 +248,7 @@ public sealed partial class The_first_pages : IAsyncDisposable
     {
         await Eventually.Until(
             () => terminal.Output.Contains(words, StringComparison.Ordinal),
-            Patience,
+            MaxWait,
             $"'{words}' after\n{terminal.Output}",
             Cancel
         );
@@ -286,7 +286,7 @@ public sealed partial class The_first_pages : IAsyncDisposable
 
     private void Write(string name, string text) => File.WriteAllText(Path.Combine(folder.FullName, name), Here(text));
 
-    private Task<string> TypeAsync(Terminal terminal, string block) => terminal.TypeAsync(Here(block), Patience, Cancel);
+    private Task<string> TypeAsync(Terminal terminal, string block) => terminal.TypeAsync(Here(block), MaxWait, Cancel);
 
     /// <summary>Only the ports of this machine's side change: a container's own stay.</summary>
     private string Here(string text) =>

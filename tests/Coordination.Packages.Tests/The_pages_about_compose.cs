@@ -10,7 +10,7 @@ namespace Coordination.Packages.Tests;
 [Trait("needs", "servers"), Trait("needs", "containers"), Trait("long", "compose")]
 public sealed partial class The_pages_about_compose(Feed feed) : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(20);
     private static readonly string[] Images = ["coordination", "coordination-triage", "welcome:1.4.0"];
 
     // What a lost machine takes along. The world outside, which is the sample's ledger, stays.
@@ -172,7 +172,7 @@ public sealed partial class The_pages_about_compose(Feed feed) : IAsyncDisposabl
         File.WriteAllText(path, text);
     }
 
-    private Task<string> TypeAsync(string block) => terminal!.TypeAsync(block, Patience, Cancel);
+    private Task<string> TypeAsync(string block) => terminal!.TypeAsync(block, MaxWait, Cancel);
 
     private async Task<string> AskAsync(string select) =>
         (

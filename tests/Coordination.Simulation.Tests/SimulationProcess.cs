@@ -7,7 +7,7 @@ namespace Coordination.Simulation.Tests;
 /// <summary>Seeds run in a process of their own, whose thread pool has one thread.</summary>
 internal static partial class SimulationProcess
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(55);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(55);
 
     public static async Task<SimulationReport> RunAsync(params string[] arguments)
     {
@@ -33,7 +33,7 @@ internal static partial class SimulationProcess
         start.Environment["DOTNET_PROCESSOR_COUNT"] = "1";
         using var process = Process.Start(start)!;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(Patience);
+        limit.CancelAfter(MaxWait);
         try
         {
             var errors = process.StandardError.ReadToEndAsync(limit.Token);

@@ -33,8 +33,8 @@ internal static class EmbeddedData
             Bank = place.Bank.Book,
             Calls = place.Bank.Calls.Lines,
         };
-        await Office.PostAsync(work, "posted", services => services.AddSqliteStore(store => store.Path = place.Database));
-        await Office.ResumeSchedulesAsync(services => services.AddSqliteStore(store => store.Path = place.Database));
+        await OfflineClient.PostAsync(work, "posted", services => services.AddSqliteStore(store => store.Path = place.Database));
+        await OfflineClient.ResumeSchedulesAsync(services => services.AddSqliteStore(store => store.Path = place.Database));
         work.Write(Path.Combine(folder, "sqlite.json"));
         await PackAsync(place, Path.Combine(folder, "sqlite.db.gz"));
     }

@@ -12,7 +12,7 @@ namespace Coordination.Compatibility.Tests.Stored;
 /// <summary>Brings one run or ballot into each state in which a process can leave it.</summary>
 internal sealed class Seeds(WebApplication app, Pace pace, StoredWork work) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
     private readonly HttpClient monitor = new() { BaseAddress = new Uri($"{app.Urls.First()}/coordination/api/v1/") };
     private readonly RunClient runs = app.Services.GetRequiredService<RunClient>();
     private readonly BallotClient ballots = app.Services.GetRequiredService<BallotClient>();
@@ -148,7 +148,7 @@ internal sealed class Seeds(WebApplication app, Pace pace, StoredWork work) : ID
                 timeout: TimeSpan.FromHours(2)
             );
         await SubmitAsync(plan.Within(TimeSpan.FromDays(1)).Build());
-        await (stop.Length > 0 ? StoppedAsync(name) : runs.WaitAsync(work.Runs[name], Patience));
+        await (stop.Length > 0 ? StoppedAsync(name) : runs.WaitAsync(work.Runs[name], MaxWait));
     }
 
     /// <summary>A stop that has ended, and one that holds a run.</summary>
@@ -214,11 +214,7 @@ internal sealed class Seeds(WebApplication app, Pace pace, StoredWork work) : ID
                 Requester = "shop",
             }
         );
-        await Eventually.Until(
-            async () => (await ballots.GetAsync(work.Ballots[name]))?.Status == until,
-            Patience,
-            $"{name} to be {until}"
-        );
+        await Eventually.Until(async () => (await ballots.GetAsync(work.Ballots[name]))?.Status == until, MaxWait, $"{name} to be {until}");
         if (stop.Length > 0)
             await StoppedAsync(name);
     }
@@ -252,14 +248,14 @@ internal sealed class Seeds(WebApplication app, Pace pace, StoredWork work) : ID
             );
     }
 
-    private Task StoppedAsync(string name) => Eventually.Until(() => pace.Stopped.Contains(name), Patience, $"{name} to stop");
+    private Task StoppedAsync(string name) => Eventually.Until(() => pace.Stopped.Contains(name), MaxWait, $"{name} to stop");
 
     private Task<JsonElement> DetailAsync(string name) => monitor.GetFromJsonAsync<JsonElement>($"runs/{work.Runs[name]}");
 
     private Task StepSaysAsync(string name, string note) =>
         Eventually.Until(
             async () => (await DetailAsync(name)).GetProperty("steps").GetRawText().Contains(note, StringComparison.Ordinal),
-            Patience,
+            MaxWait,
             $"the step of {name} to say '{note}'"
         );
 
@@ -271,7 +267,7 @@ internal sealed class Seeds(WebApplication app, Pace pace, StoredWork work) : ID
                 return run.GetProperty("run").GetProperty("status").GetString() == status
                     || run.GetProperty("steps").EnumerateArray().Any(step => step.GetProperty("status").GetString() == status);
             },
-            Patience,
+            MaxWait,
             $"{name} to be {status}"
         );
 }

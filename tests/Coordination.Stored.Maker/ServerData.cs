@@ -83,7 +83,7 @@ internal static class ServerData
         };
         foreach (var (name, login) in new[] { ("posted", database), ("team-posted", submitter) })
         {
-            await Office.PostAsync(
+            await OfflineClient.PostAsync(
                 work,
                 name,
                 services =>
@@ -94,7 +94,7 @@ internal static class ServerData
                     })
             );
         }
-        await Office.ResumeSchedulesAsync(store => store.AddPostgresStore(options => options.ConnectionString = database));
+        await OfflineClient.ResumeSchedulesAsync(store => store.AddPostgresStore(options => options.ConnectionString = database));
         work.Write(Path.Combine(folder, "postgres.json"));
         EmbeddedData.Pack(Encoding.UTF8.GetBytes(await DumpAsync(database)), Path.Combine(folder, "postgres.sql.gz"));
         Directory.Delete(place.Folder, recursive: true);

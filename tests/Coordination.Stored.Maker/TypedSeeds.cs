@@ -10,7 +10,7 @@ namespace Coordination.Compatibility.Tests.Stored;
 /// <summary>Leaves a conversation with open turns, two held steps, a split run and an erased run.</summary>
 internal sealed class TypedSeeds(WebApplication app, DbConnection database, StoredTypedWork work)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(40);
     private static readonly WaitCase[] Held = [CourierAgent.Answered, CourierAgent.RolledBack];
     private readonly RunClient runs = app.Services.GetRequiredService<RunClient>();
 
@@ -23,7 +23,7 @@ internal sealed class TypedSeeds(WebApplication app, DbConnection database, Stor
         foreach (var held in Held)
         {
             var run = work.Runs[$"{held}"] = await runs.SubmitAsync(TypedAgents.Courier, held, new() { Requester = "shop" });
-            await Eventually.Until(async () => (await database.WaitReasonsAsync())[run].Contains("message"), Patience, $"{held} to wait");
+            await Eventually.Until(async () => (await database.WaitReasonsAsync())[run].Contains("message"), MaxWait, $"{held} to wait");
         }
     }
 
@@ -40,13 +40,13 @@ internal sealed class TypedSeeds(WebApplication app, DbConnection database, Stor
     {
         var run = await StoredTypedWork.SubmitErasedAsync(runs, StoredTypedWork.ErasedInput, default);
         work.Runs[StoredTypedWork.Erased] = run;
-        await runs.WaitAsync(run, Patience);
+        await runs.WaitAsync(run, MaxWait);
         var erasure = app.Services.GetRequiredService<ErasureClient>();
         await Eventually.Until(
             async () =>
                 (await erasure.EraseLabelAsync("customer", StoredTypedWork.ErasedInput.Text, new() { By = "ann" })).IsComplete
                 && (await runs.GetAsync(run))!.ErasedAt is not null,
-            Patience,
+            MaxWait,
             "the run to be erased"
         );
     }
@@ -55,11 +55,11 @@ internal sealed class TypedSeeds(WebApplication app, DbConnection database, Stor
     {
         var chat = runs.Conversation(TypedAgents.Chat, ChatAgent.Key);
         var options = new SubmitOptions { Requester = "shop", Labels = [new("customer", "17")] };
-        using var deadline = new CancellationTokenSource(Patience);
+        using var deadline = new CancellationTokenSource(MaxWait);
         foreach (var (index, message) in StoredTypedWork.Messages.Index())
         {
             var run = work.Runs[$"{ChatAgent.CaseOf(index + 1)}"] = await chat.SendAsync(new(message), message, options);
-            await Eventually.Until(async () => await runs.GetAsync(run) is not null, Patience, $"the host to accept '{message}'");
+            await Eventually.Until(async () => await runs.GetAsync(run) is not null, MaxWait, $"the host to accept '{message}'");
             work.Cursor ??= (await chat.WatchAsync(after: null, deadline.Token).FirstAsync(item => item.Name == "end")).Cursor;
         }
         await QuestionAsync($"{ChatAgent.CaseOf(2)}", "address");
@@ -92,7 +92,7 @@ internal sealed class TypedSeeds(WebApplication app, DbConnection database, Stor
                 var id = work.Questions[name] = (await runs.GetQuestionsAsync(work.Runs[name])).Single().QuestionId;
                 return id.StartsWith(prefix, StringComparison.Ordinal);
             },
-            Patience,
+            MaxWait,
             $"{name} to ask '{prefix}'"
         );
 }

@@ -10,7 +10,7 @@ namespace Coordination.Compatibility.Tests.Stored;
 /// <summary>Suspends a step for each wait reason, and puts budgets, backends, locks, records, schedules, messages and feeds to use.</summary>
 internal sealed class WaitSeeds(WebApplication app, Place place, DbConnection database, List<StoredWait> waits)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(40);
     private static readonly string[] Variants = ["plain", WaitCase.Loop, WaitCase.Checkpoint];
     private readonly RunClient runs = app.Services.GetRequiredService<RunClient>();
 
@@ -38,14 +38,14 @@ internal sealed class WaitSeeds(WebApplication app, Place place, DbConnection da
         await SchedulesAsync();
         await MessagesAsync();
         foreach (var wait in await SubmitVariantsAsync("crash"))
-            await Eventually.Until(() => place.Pace.Stopped.Contains($"{wait.Case}"), Patience, $"{wait.Case} to make its call");
+            await Eventually.Until(() => place.Pace.Stopped.Contains($"{wait.Case}"), MaxWait, $"{wait.Case} to make its call");
 
         // Timed waits come last, so that none ends before the processes are killed.
         await UntilAsync(await SubmitAsync(new("rate-limit")), "backend", "backoff");
         using var monitor = new HttpClient { BaseAddress = new Uri(app.Urls.First()) };
         await Eventually.Until(
             async () => (await monitor.GetStringAsync("/coordination/api/v1/backends")).Contains("\"paused\"", StringComparison.Ordinal),
-            Patience,
+            MaxWait,
             "the backend to pause"
         );
         foreach (var wait in await SubmitVariantsAsync("human-input", "paused", "budget", "child-runs", "sleep", "backoff", "backend"))
@@ -75,13 +75,13 @@ internal sealed class WaitSeeds(WebApplication app, Place place, DbConnection da
     private async Task LocksAsync()
     {
         await app.Services.GetRequiredService<RecordClient>().PutAsync(Interruption.Account, (string[])["opened"], ifVersion: 0);
-        await runs.WaitAsync((await SubmitAsync(new("lock", "completed"))).RunId, Patience);
+        await runs.WaitAsync((await SubmitAsync(new("lock", "completed"))).RunId, MaxWait);
         await UntilAsync(await SubmitAsync(new("lock", "holder")), "human-input");
         await UntilAsync(await SubmitAsync(new("lock", "step")), "lock");
         await UntilAsync(await SubmitAsync(new("lock", "run")), "lock");
     }
 
-    /// <summary>Adds paused schedules. <see cref="Office"/> resumes two after the kill, so that the data does not depend on when a minute begins.</summary>
+    /// <summary>Adds paused schedules. <see cref="OfflineClient"/> resumes two after the kill, so that the data does not depend on when a minute begins.</summary>
     private async Task SchedulesAsync()
     {
         var schedules = app.Services.GetRequiredService<ScheduleClient>();
@@ -107,7 +107,7 @@ internal sealed class WaitSeeds(WebApplication app, Place place, DbConnection da
         {
             await Eventually.Until(
                 async () => (await runs.SendAsync(wait.RunId, "chat", "hello", "first")).ReadAt is not null,
-                Patience,
+                MaxWait,
                 $"{wait.Case} to read its first message"
             );
             await UntilAsync(wait, "message");
@@ -117,7 +117,7 @@ internal sealed class WaitSeeds(WebApplication app, Place place, DbConnection da
 
     private async Task ReadFeedAsync(StoredWait wait)
     {
-        using var deadline = new CancellationTokenSource(Patience);
+        using var deadline = new CancellationTokenSource(MaxWait);
         await foreach (var item in runs.WatchAsync(wait.RunId, after: null, deadline.Token))
         {
             wait = wait with { Feed = [.. wait.Feed, StoredWait.Describe(item)], Cursor = item.Cursor };
@@ -159,7 +159,7 @@ internal sealed class WaitSeeds(WebApplication app, Place place, DbConnection da
                 );
                 return true;
             },
-            Patience,
+            MaxWait,
             $"{wait.Case} to be suspended"
         );
 

@@ -12,7 +12,7 @@ public sealed class Conversations_with_killed_hosts_and_workers : IDisposable
 {
     private const int Rounds = 3;
     private static readonly string[] Senders = ["phone", "laptop"];
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(120);
 
     private readonly List<ExportingProcess> processes = [];
 
@@ -27,7 +27,7 @@ public sealed class Conversations_with_killed_hosts_and_workers : IDisposable
         var runs = client.GetRequiredService<RunClient>();
         var hosts = await Task.WhenAll(StartHostAsync(), StartHostAsync());
         var workers = await StartWorkersAsync(hangAt: 25);
-        await Eventually.Until(async () => (await runs.GetAgentTypesAsync(Token)).Contains("recaller"), Patience, "the agent type", Token);
+        await Eventually.Until(async () => (await runs.GetAgentTypesAsync(Token)).Contains("recaller"), MaxWait, "the agent type", Token);
         var chats = Enumerable.Range(0, 50).Select(number => runs.Conversation(Recaller.Contract, $"customer-{number}")).ToList();
 
         // Senders do not wait for answers, so turns queue behind those that a kill interrupts.
@@ -35,7 +35,7 @@ public sealed class Conversations_with_killed_hosts_and_workers : IDisposable
         for (var round = 1; round < Rounds; round++)
         {
             await sending[^1];
-            await Eventually.Until(() => workers.Any(worker => worker.HasPrinted("hanging")), Patience, "a turn to hang", Token);
+            await Eventually.Until(() => workers.Any(worker => worker.HasPrinted("hanging")), MaxWait, "a turn to hang", Token);
             sending.Add(SendAsync(round));
             hosts[round - 1].Kill();
             Array.ForEach(workers, worker => worker.Kill());
@@ -45,7 +45,7 @@ public sealed class Conversations_with_killed_hosts_and_workers : IDisposable
         }
 
         var sent = (await Task.WhenAll(sending)).SelectMany(all => all).Distinct().ToList();
-        var ends = await Task.WhenAll(sent.Select(one => runs.WaitAsync(one.RunId, Patience, Token)));
+        var ends = await Task.WhenAll(sent.Select(one => runs.WaitAsync(one.RunId, MaxWait, Token)));
 
         ends.Where(end => end.Status != "completed").Select(end => $"{end.Status}, {end.Reason}: {end.Detail}").ShouldBeEmpty();
         sent.Count.ShouldBe(chats.Count * Senders.Length * Rounds, "a repeated id returns the same run");
@@ -119,7 +119,7 @@ public sealed class Conversations_with_killed_hosts_and_workers : IDisposable
     {
         var process = new ExportingProcess(program, arguments, collector: "", ("HANG_AT", $"{hangAt}"));
         processes.Add(process);
-        await Eventually.Until(() => process.HasPrinted(ready), Patience, $"{program} to start", Token);
+        await Eventually.Until(() => process.HasPrinted(ready), MaxWait, $"{program} to start", Token);
         return process;
     }
 

@@ -10,7 +10,7 @@ namespace Coordination.Telemetry.Tests;
 [Trait("needs", "servers"), Trait("kind", "counterexample"), Trait("req", "WAL-04")]
 public sealed class Messages_to_a_killed_worker
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(90);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -28,7 +28,7 @@ public sealed class Messages_to_a_killed_worker
         await host.StartAsync(Token);
         var (runs, sent) = (host.Services.GetRequiredService<RunClient>(), 0);
         using var first = Start(hangAt: 5);
-        await Eventually.Until(async () => (await runs.GetAgentTypesAsync(Token)).Contains("listener"), Patience, "the worker", Token);
+        await Eventually.Until(async () => (await runs.GetAgentTypesAsync(Token)).Contains("listener"), MaxWait, "the worker", Token);
         var run = await runs.SubmitAsync(
             Plan.Named("numbers").Step("a", "listener", new { }).Step("b", "listener", new { }),
             cancellationToken: Token
@@ -44,7 +44,7 @@ public sealed class Messages_to_a_killed_worker
         await runs.SendAsync(run, "number", -1, cancellationToken: Token);
         await runs.SendAsync(run, "number", -1, cancellationToken: Token);
 
-        var end = await runs.WaitAsync(run, Patience, Token);
+        var end = await runs.WaitAsync(run, MaxWait, Token);
         end.Status.ShouldBe("completed", end.Detail);
         var steps = end.Outputs.Values.Select(output => output.Deserialize<int[]>()!).ToList();
         steps.SelectMany(numbers => numbers).Order().ShouldBe(Enumerable.Range(0, sent));
@@ -70,7 +70,7 @@ public sealed class Messages_to_a_killed_worker
         // One step hangs with a message that it has received, while the other takes more.
         async Task KillAsync(ExportingProcess worker, string line)
         {
-            await Eventually.Until(() => worker.HasPrinted(line), Patience, line, Token);
+            await Eventually.Until(() => worker.HasPrinted(line), MaxWait, line, Token);
             await SendAsync(5);
             await Task.WhenAll(SendAsync(15), Task.Run(worker.Kill, Token));
         }

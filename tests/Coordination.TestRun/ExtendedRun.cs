@@ -26,7 +26,7 @@ internal sealed class ExtendedRun(string root, Func<ExtendedSuite, Task<Verdict>
             if (obstacle is null)
                 await RecordAsync(suite, verdicts[^1], commit!);
         }
-        return new Verdict([.. verdicts.SelectMany(verdict => verdict.Results)], [.. verdicts.SelectMany(verdict => verdict.Unsteady)])
+        return new Verdict([.. verdicts.SelectMany(verdict => verdict.Results)], [.. verdicts.SelectMany(verdict => verdict.Flaky)])
         {
             Missing = [.. verdicts.SelectMany(verdict => verdict.Missing)],
         };

@@ -31,7 +31,7 @@ var results = Path.Combine(
     args is ["quick" or "short" or "check" or "unit" or "unsteady", ..] ? args[0] : "full"
 );
 if (args is ["requirements"])
-    return Requirements.Tell(ProjectResult.ReadAll([results]));
+    return Requirements.Print(ProjectResult.ReadAll([results]));
 
 if (args is ["quick", ..])
 {

@@ -4,7 +4,7 @@ namespace Coordination.TestRun;
 internal static class Requirements
 {
     /// <returns>The exit code: 1 if one fails.</returns>
-    public static int Tell(IReadOnlyList<ProjectResult> results)
+    public static int Print(IReadOnlyList<ProjectResult> results)
     {
         // A test that ran on two kinds of servers is one test; it passes if it passed on both. One that was repeated counts as it ended then.
         var repeated = results

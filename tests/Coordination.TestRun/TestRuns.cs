@@ -29,9 +29,9 @@ internal sealed class TestRuns(PartRun run)
     private async Task RunAsync(Phase phase)
     {
         var clock = Stopwatch.StartNew();
-        Say(phase.Name);
+        Log(phase.Name);
         await RunAsync(phase.Parts, phase.AtOnce);
-        Say($"{phase.Name}: {clock.Elapsed.TotalSeconds:0} s");
+        Log($"{phase.Name}: {clock.Elapsed.TotalSeconds:0} s");
     }
 
     private async Task RunAsync(IReadOnlyList<Part> parts, int places)
@@ -56,26 +56,26 @@ internal sealed class TestRuns(PartRun run)
         lock (finished)
         {
             finished.Add((part, result));
-            Tell(result);
+            Print(result);
         }
     }
 
-    private async Task<List<UnsteadyTest>> RepeatAsync()
+    private async Task<List<FlakyTest>> RepeatAsync()
     {
-        var unsteady = new List<UnsteadyTest>();
+        var unsteady = new List<FlakyTest>();
         foreach (var (index, (result, test)) in Verdict.WorthRepeating(Results).Index())
         {
-            Say($"once more, alone: {test.Name}");
+            Log($"once more, alone: {test.Name}");
             var part = finished.Find(one => one.Result == result).Part;
             var again = await run.RunAsync(part with { Folder = $"{Repeated}-{index + 1}", Choice = ["-method", test.Method] });
-            Tell(again);
+            Print(again);
             if (again.Clears(test))
-                unsteady.Add(new UnsteadyTest(result, test));
+                unsteady.Add(new FlakyTest(result, test));
         }
         return unsteady;
     }
 
-    private static void Tell(ProjectResult result)
+    private static void Print(ProjectResult result)
     {
         if (result.Tests.Count == 0 && result.Trouble is null)
             return;
@@ -90,5 +90,5 @@ internal sealed class TestRuns(PartRun run)
             Console.WriteLine($"    FAILED {result.Name}: {result.Trouble}");
     }
 
-    private static void Say(string line) => Console.WriteLine($"{TimeProvider.System.GetLocalNow():HH:mm:ss} {line}");
+    private static void Log(string line) => Console.WriteLine($"{TimeProvider.System.GetLocalNow():HH:mm:ss} {line}");
 }

@@ -16,7 +16,7 @@ public sealed class A_test_program_that_misbehaves : IDisposable
         var verdict = await RunAsync(Once, Start(1, "pays:Fail"), Start(0, "pays:Pass"));
 
         verdict.IsGreen.ShouldBeTrue();
-        verdict.Unsteady.ShouldHaveSingleItem().Test.Name.ShouldBe("pays");
+        verdict.Flaky.ShouldHaveSingleItem().Test.Name.ShouldBe("pays");
     }
 
     [Theory]

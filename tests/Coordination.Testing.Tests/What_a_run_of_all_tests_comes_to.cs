@@ -20,7 +20,7 @@ public sealed class What_a_run_of_all_tests_comes_to
         var unlucky = Failed("unlucky", "The first line.\nThe second.");
         var program = Program(unlucky, Passed("other"));
 
-        var verdict = new Verdict([program], [new UnsteadyTest(program, unlucky)]);
+        var verdict = new Verdict([program], [new FlakyTest(program, unlucky)]);
 
         verdict.IsGreen.ShouldBeTrue();
         verdict.Lines().ShouldBe(["unsteady: unlucky (containers): The first line.", "2 passed, 0 failed, 0 skipped"]);

@@ -10,7 +10,7 @@ public sealed class When_a_ticket_goes_through_all_agents
     [Fact]
     public async Task A_refund_within_policy_is_paid_and_the_customer_is_told()
     {
-        using var desk = new Desk();
+        using var desk = new AgentHarness();
         (await desk.HandleAsync(A.Ticket())).Result.ShouldBe(TicketResult.Refunded);
         Audit.Of(desk.Data).ShouldBe(new Audit(1, 49_90, 0, 0, 1));
         var mail = await File.ReadAllTextAsync(Directory.GetFiles(desk.Data.Mail).ShouldHaveSingleItem());
@@ -21,7 +21,7 @@ public sealed class When_a_ticket_goes_through_all_agents
     [Fact]
     public async Task Handling_it_again_changes_nothing_outside()
     {
-        using var desk = new Desk();
+        using var desk = new AgentHarness();
         for (var i = 0; i < 3; i++)
         {
             (await desk.HandleAsync(A.Ticket())).Result.ShouldBe(TicketResult.Refunded);
@@ -52,7 +52,7 @@ public sealed class When_a_ticket_goes_through_all_agents
     [Fact]
     public async Task A_second_ticket_about_the_same_order_is_not_paid()
     {
-        using var desk = new Desk();
+        using var desk = new AgentHarness();
         await desk.HandleAsync(A.Ticket(id: "T-1"));
         (await desk.HandleAsync(A.Ticket(id: "T-2"))).Result.ShouldBe(TicketResult.RefundedElsewhere);
         Audit.Of(desk.Data).ShouldBe(new Audit(1, 49_90, 0, 0, 2));
@@ -61,7 +61,7 @@ public sealed class When_a_ticket_goes_through_all_agents
     [Fact]
     public async Task A_closed_card_account_fails_the_refund_and_releases_the_hold()
     {
-        using var desk = new Desk();
+        using var desk = new AgentHarness();
         var result = await desk.HandleAsync(A.Ticket() with { Order = A.Order(id: PaymentProvider.ClosedAccountPrefix + "7") });
         result.FailedStep.ShouldBe("refund");
         File.ReadAllLines(desk.Data.Holds).Length.ShouldBe(2);
@@ -71,7 +71,7 @@ public sealed class When_a_ticket_goes_through_all_agents
     [Fact]
     public async Task An_invalid_mail_address_fails_the_reply_alone()
     {
-        using var desk = new Desk();
+        using var desk = new AgentHarness();
         (await desk.HandleAsync(A.Ticket() with { Customer = "ana@@mail.example" })).FailedStep.ShouldBe("reply");
         Audit.Of(desk.Data).ShouldBe(new Audit(1, 49_90, 0, 0, 0));
     }
@@ -79,7 +79,7 @@ public sealed class When_a_ticket_goes_through_all_agents
     [Fact]
     public async Task A_subject_cannot_smuggle_in_a_mail_header()
     {
-        using var desk = new Desk();
+        using var desk = new AgentHarness();
         await desk.HandleAsync(A.Ticket(subject: "Hi\r\nBcc: everybody@mail.example"));
         var mail = await File.ReadAllLinesAsync(Directory.GetFiles(desk.Data.Mail).ShouldHaveSingleItem());
         mail.ShouldNotContain(line => line.StartsWith("Bcc", StringComparison.OrdinalIgnoreCase));

@@ -15,8 +15,8 @@ public sealed class When_the_shipped_tickets_are_handled
         file.BadLines.ShouldBeEmpty();
         file.Tickets.Count.ShouldBeGreaterThanOrEqualTo(200);
 
-        using var desk = new Desk();
-        var results = new List<(Ticket Ticket, DeskResult Result)>();
+        using var desk = new AgentHarness();
+        var results = new List<(Ticket Ticket, HarnessResult Result)>();
         foreach (var ticket in file.Tickets)
         {
             results.Add((ticket, await desk.HandleAsync(ticket)));
@@ -36,7 +36,7 @@ public sealed class When_the_shipped_tickets_are_handled
         audit.Mails.ShouldBe(file.Tickets.Count - 13);
         var paid = results
             .Where(r => r.Result.FailedStep != "refund")
-            .Sum(r => Desk.Read<RefundReceipt>(r.Result.Outputs["refund"]).AmountCents);
+            .Sum(r => AgentHarness.Read<RefundReceipt>(r.Result.Outputs["refund"]).AmountCents);
         audit.RefundedCents.ShouldBe(paid);
     }
 

@@ -13,7 +13,7 @@ namespace Coordination.Bench.Day;
 /// <summary>A host of runs and workers, each a process of its own, and this program as their client.</summary>
 internal sealed class Fleet : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(30);
     private readonly Dictionary<string, string> environment;
     private readonly IHost client;
     private readonly NpgsqlDataSource store;
@@ -105,7 +105,7 @@ internal sealed class Fleet : IAsyncDisposable
     }
 
     public Task UntilAsync(string condition, long count) =>
-        Eventually.Until(async () => await CountAsync("coord_v1_runs", condition) >= count, Patience, $"{count} runs with {condition}");
+        Eventually.Until(async () => await CountAsync("coord_v1_runs", condition) >= count, MaxWait, $"{count} runs with {condition}");
 
     public async Task<long> CountAsync(string view, string condition) =>
         (long)(await OneAsync(store, $"SELECT count(*) FROM coordination.{view} WHERE {condition}"))!;

@@ -15,7 +15,7 @@ internal sealed class ChatProgress
     {
         try
         {
-            return (await context.ReceiveAsync<string>(Chat.MessageName, MeasuredRuns.Patience, ct))!.Payload;
+            return (await context.ReceiveAsync<string>(Chat.MessageName, MeasuredRuns.MaxWait, ct))!.Payload;
         }
         catch
         {

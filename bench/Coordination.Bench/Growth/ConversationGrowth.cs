@@ -40,7 +40,7 @@ internal static class ConversationGrowth
         for (var turn = 1; turn <= 1_000; turn++)
         {
             var clock = Stopwatch.StartNew();
-            await runs.WaitAsync(await chat.SendAsync(new(Texts.Of(turn, 1_000 - Texts.Length)), $"{turn}"), MeasuredRuns.Patience);
+            await runs.WaitAsync(await chat.SendAsync(new(Texts.Of(turn, 1_000 - Texts.Length)), $"{turn}"), MeasuredRuns.MaxWait);
             durations.Add(clock.Elapsed.TotalMilliseconds);
             if (turn is not (100 or 1_000))
                 continue;

@@ -69,7 +69,7 @@ internal static class ErasureGrowth
             MeasuredRuns.OneStep(EffectUser.Type, 2),
             new SubmitOptions { Labels = [new("customer", customer)] }
         );
-        var end = await runs.WaitAsync(id, MeasuredRuns.Patience);
+        var end = await runs.WaitAsync(id, MeasuredRuns.MaxWait);
         return end.Status == "completed"
             ? clock.Elapsed.TotalMilliseconds
             : throw new InvalidOperationException($"A run is {end.Status}: {end.Reason}.");

@@ -9,7 +9,7 @@ namespace Coordination.Bench.Growth;
 /// <summary>A host and a worker in this process, which talk through the broker.</summary>
 internal sealed class MeasuredRuns(IHost host, IHost worker, CostMeter meter) : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(30);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(30);
     private const int Slots = 256;
     private const int MaxSize = 1_000;
 
@@ -78,7 +78,7 @@ internal sealed class MeasuredRuns(IHost host, IHost worker, CostMeter meter) : 
 
     public static RunPlan Chain(int steps, int resultLength)
     {
-        var builder = Plan.Named("growth").Within(Patience);
+        var builder = Plan.Named("growth").Within(MaxWait);
         for (var step = 1; step <= steps; step++)
             builder.Step($"s{step}", Writer.Type, new Job(resultLength, Texts.Of(step)), after: step == 1 ? [] : [$"s{step - 1}"]);
         return builder.Build();
@@ -112,7 +112,7 @@ internal sealed class MeasuredRuns(IHost host, IHost worker, CostMeter meter) : 
     }
 
     public static RunPlan OneStep(string agentType, int size) =>
-        Plan.Named("growth").Within(Patience).Step("step", agentType, new Job(size, Texts.Of(size)), timeout: Patience).Build();
+        Plan.Named("growth").Within(MaxWait).Step("step", agentType, new Job(size, Texts.Of(size)), timeout: MaxWait).Build();
 
     public async ValueTask DisposeAsync()
     {
@@ -126,7 +126,7 @@ internal sealed class MeasuredRuns(IHost host, IHost worker, CostMeter meter) : 
 
     private async Task UntilCompletedAsync(Guid run)
     {
-        var end = await client.WaitAsync(run, Patience);
+        var end = await client.WaitAsync(run, MaxWait);
         if (end.Status != "completed")
             throw new InvalidOperationException($"A measured run is {end.Status}: {end.Reason}.");
     }

@@ -6,7 +6,7 @@ namespace Coordination.Bench.Monitor;
 /// <summary><c>coordination monitor</c>, a process of its own as people run it; it can be killed and started again at the same address.</summary>
 internal sealed class MonitorProcess(string database) : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private readonly int port = FreePort.Next();
     private Process? process;
 
@@ -43,7 +43,7 @@ internal sealed class MonitorProcess(string database) : IAsyncDisposable
                     return false;
                 }
             },
-            Patience,
+            MaxWait,
             "the monitor to answer"
         );
     }

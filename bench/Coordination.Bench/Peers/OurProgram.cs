@@ -31,7 +31,7 @@ internal static class OurProgram
 {
     public const string Argument = "--ours";
     public const string AgentType = "rows";
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(5);
 
     public static async Task<int> RunAsync(CancellationToken ct)
     {
@@ -86,7 +86,7 @@ internal static class OurProgram
                         ? Plan.Named("peers").Step("all", AgentType, new StepText(text)).Build()
                         : FiveStepsInARow(text, hasBudget: work == AgentWork.SlowModel);
                 var run = await runs.SubmitAsync(plan, new SubmitOptions { RunId = key }, http.RequestAborted);
-                var end = await runs.WaitAsync(run, Patience, http.RequestAborted);
+                var end = await runs.WaitAsync(run, MaxWait, http.RequestAborted);
                 http.Response.StatusCode = end.Status == "completed" ? 200 : 500;
                 await http.Response.WriteAsJsonAsync(new { key }, http.RequestAborted);
             }

@@ -14,7 +14,7 @@ namespace Coordination.Bench.Peers;
 /// </summary>
 internal static class Waiting
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(10);
     private static readonly Crowd[] Crowds = [new(1, Idle: 0), new(1, Idle: 1_000), new(8, Idle: 0), new(64, Idle: 0)];
 
@@ -92,7 +92,7 @@ internal static class Waiting
     {
         var heard = new ConcurrentDictionary<Guid, DateTime>();
         using var over = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        Task[] idle = [.. Enumerable.Range(0, crowd.Idle).Select(_ => runs.WaitAsync(Guid.NewGuid(), window + Patience, over.Token))];
+        Task[] idle = [.. Enumerable.Range(0, crowd.Idle).Select(_ => runs.WaitAsync(Guid.NewGuid(), window + MaxWait, over.Token))];
         var clock = Stopwatch.StartNew();
         await Task.WhenAll(Enumerable.Range(0, crowd.InFlight).Select(_ => CallAsync()));
         if (Array.Find(idle, wait => wait.IsCompleted) is { } early)
@@ -106,7 +106,7 @@ internal static class Waiting
             while (clock.Elapsed < window)
             {
                 var run = await runs.SubmitAsync(OurProgram.FiveStepsInARow(Load.Text), cancellationToken: ct);
-                var end = await runs.WaitAsync(run, Patience, ct);
+                var end = await runs.WaitAsync(run, MaxWait, ct);
                 heard[run] =
                     end.Status == "completed"
                         ? TimeProvider.System.GetUtcNow().UtcDateTime

@@ -4,7 +4,7 @@ using MassTransit;
 namespace Claims.Letters;
 
 /// <summary>Tells the customer of the outcome. An event can arrive twice, so a real consumer deduplicates by the message id.</summary>
-public sealed class LetterWriter(ILogger<LetterWriter> log) : IConsumer<ClaimFinished>
+public sealed class DeadLetterWriter(ILogger<DeadLetterWriter> log) : IConsumer<ClaimFinished>
 {
     public Task Consume(ConsumeContext<ClaimFinished> context)
     {

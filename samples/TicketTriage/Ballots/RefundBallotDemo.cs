@@ -12,7 +12,7 @@ namespace TicketTriage.Ballots;
 public static class RefundBallotDemo
 {
     private const string Person = "shift-lead (demo)";
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     public static async Task<int> RunAsync(IHost host, SampleOptions options, IReadOnlyList<Ticket> tickets, CancellationToken stop)
@@ -45,8 +45,8 @@ public static class RefundBallotDemo
                 await ballots.AnswerAsync(ballot.BallotId, "review", Person, cancellationToken: stop);
             }
 
-            var run = await runs.WaitAsync(IdOf(ticket, consensus), Patience, stop);
-            ballot = await ballots.WaitAsync(ballot.BallotId, Patience, stop);
+            var run = await runs.WaitAsync(IdOf(ticket, consensus), MaxWait, stop);
+            ballot = await ballots.WaitAsync(ballot.BallotId, MaxWait, stop);
             paid += run.Status == "completed" ? 1 : 0;
             Console.WriteLine(
                 $"{ticket.Id}  {ballot.Option} by {ballot.DecidedBy}; {(run.Status == "completed" ? $"PAID {Money.Show(ticket.Order!.AmountCents)} to a charge-back pattern" : "nothing was paid")}"
@@ -70,16 +70,16 @@ public static class RefundBallotDemo
     /// <summary>The run's ballot, once its voters are done.</summary>
     private static async Task<BallotInfo> BallotOfAsync(BallotClient ballots, Guid run, CancellationToken stop)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        patience.CancelAfter(Patience);
+        using var maxWait = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        maxWait.CancelAfter(MaxWait);
         while (true)
         {
-            if (await ballots.ListAsync(runId: run, cancellationToken: patience.Token) is [{ Status: not "voting" } ballot])
+            if (await ballots.ListAsync(runId: run, cancellationToken: maxWait.Token) is [{ Status: not "voting" } ballot])
             {
                 return ballot;
             }
 
-            await Task.Delay(Pause, patience.Token);
+            await Task.Delay(Pause, maxWait.Token);
         }
     }
 

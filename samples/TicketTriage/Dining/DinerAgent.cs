@@ -23,7 +23,7 @@ public sealed class DinerAgent(IReadOnlyDictionary<string, DiningTable> tables, 
         var meal = new Meal(Ate: false, Deadlocked: false, Blocked: false);
         try
         {
-            for (var step = 0; step < DiningTable.MostMoves && meal is { Ate: false, Deadlocked: false }; step++)
+            for (var step = 0; step < DiningTable.MaxMoves && meal is { Ate: false, Deadlocked: false }; step++)
             {
                 var move = model.Choose(table.SituationOf(seat), Random.Shared);
                 await Task.Delay(Thinking, time, cancellationToken);

@@ -6,7 +6,7 @@ namespace TicketTriage.Dining;
 /// <summary>Compares the recorded models as dining philosophers: simulated on their own, and as runs whose steps lock both forks.</summary>
 public static class DiningDemo
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
 
     public static void AddAgents(IServiceCollection services)
     {
@@ -69,12 +69,12 @@ public static class DiningDemo
             var run = await runs.SubmitAsync(
                 DinerAgent.Contract,
                 new Seat(model.Name, seat, DiningTable.LeftOf(seat), DiningTable.RightOf(seat)),
-                plan: plan => plan.Locks("{/model}/fork/{/left}", "{/model}/fork/{/right}").Within(Patience),
+                plan: plan => plan.Locks("{/model}/fork/{/left}", "{/model}/fork/{/right}").Within(MaxWait),
                 cancellationToken: stop
             );
             try
             {
-                return (await runs.WaitAsync(run, 2 * Patience, stop)).Value;
+                return (await runs.WaitAsync(run, 2 * MaxWait, stop)).Value;
             }
             catch (RunFailure failure)
             {

@@ -6,7 +6,7 @@ public sealed class DiningTable
     public const int Seats = 5;
 
     /// <summary>The moves after which a diner gives up, as in the recorded episodes.</summary>
-    public const int MostMoves = 30;
+    public const int MaxMoves = 30;
     public const string Release = "release";
 
     private readonly int?[] holders = new int?[Seats];

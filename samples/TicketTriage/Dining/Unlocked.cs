@@ -16,7 +16,7 @@ public static class Unlocked
     private static bool EndsInDeadlock(RecordedModel model, Random random)
     {
         var table = new DiningTable();
-        for (var step = 0; step < DiningTable.MostMoves && !table.IsDeadlocked; step++)
+        for (var step = 0; step < DiningTable.MaxMoves && !table.IsDeadlocked; step++)
         {
             var moves = Enumerable.Range(0, DiningTable.Seats).Select(seat => model.Choose(table.SituationOf(seat), random)).ToList();
             // Forks are put down first. Of two diners who reach for one fork, the lower seat gets it.

@@ -17,7 +17,7 @@ namespace TicketTriage.Outside;
 /// <param name="reset">Forgets all of them: the file was replaced.</param>
 public sealed class AppendOnlyFile<TLine>(string path, Action<TLine> apply, Action reset) : IDisposable
 {
-    private static readonly TimeSpan LockPatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxLockWait = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LockPoll = TimeSpan.FromMilliseconds(5);
 
     private readonly SemaphoreSlim oneOfThisProcess = new(1, 1);
@@ -79,8 +79,8 @@ public sealed class AppendOnlyFile<TLine>(string path, Action<TLine> apply, Acti
 
     private async Task<FileStream> LockAsync(CancellationToken cancellationToken)
     {
-        using var patience = new CancellationTokenSource(LockPatience);
-        while (!patience.IsCancellationRequested)
+        using var maxWait = new CancellationTokenSource(MaxLockWait);
+        while (!maxWait.IsCancellationRequested)
         {
             try
             {
@@ -92,6 +92,6 @@ public sealed class AppendOnlyFile<TLine>(string path, Action<TLine> apply, Acti
             }
         }
 
-        throw new TimeoutException($"{path}.lock was held by another process for {LockPatience.TotalSeconds} s.");
+        throw new TimeoutException($"{path}.lock was held by another process for {MaxLockWait.TotalSeconds} s.");
     }
 }

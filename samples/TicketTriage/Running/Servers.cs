@@ -23,10 +23,10 @@ public static class Servers
         {
             await WaitAsync(
                 "the database",
-                stop => LookAtDatabaseAsync(PostgresAddress.ToConnectionString(database), stop),
+                stop => ProbeDatabaseAsync(PostgresAddress.ToConnectionString(database), stop),
                 cancellationToken
             );
-            await WaitAsync("the broker", stop => LookAtBrokerAsync(new Uri(broker), stop), cancellationToken);
+            await WaitAsync("the broker", stop => ProbeBrokerAsync(new Uri(broker), stop), cancellationToken);
         }
     }
 
@@ -57,7 +57,7 @@ public static class Servers
         }
     }
 
-    private static async Task LookAtDatabaseAsync(string connectionString, CancellationToken cancellationToken)
+    private static async Task ProbeDatabaseAsync(string connectionString, CancellationToken cancellationToken)
     {
         try
         {
@@ -75,7 +75,7 @@ public static class Servers
         }
     }
 
-    private static async Task LookAtBrokerAsync(Uri address, CancellationToken cancellationToken)
+    private static async Task ProbeBrokerAsync(Uri address, CancellationToken cancellationToken)
     {
         try
         {

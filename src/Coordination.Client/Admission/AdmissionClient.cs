@@ -61,7 +61,7 @@ public sealed class AdmissionClient
         var fault = (runs, usdPerDay) switch
         {
             (null, null) => "A limit needs a number of runs, an amount per day, or both.",
-            (< 0 or > AdmissionRules.MostRuns, _) => "The number of runs must be from 0 to 100,000.",
+            (< 0 or > AdmissionRules.MaxRuns, _) => "The number of runs must be from 0 to 100,000.",
             (_, not null) when scope != AdmissionScope.Caller =>
                 "Only a caller has an amount per day. Give an agent type or a team a budget.",
             _ => null,

@@ -28,7 +28,7 @@ internal sealed record AdmissionBound(AdmissionScope Scope, string Name, string 
 internal static class AdmissionRules
 {
     /// <summary>A check counts the taken slots, so this also bounds its cost.</summary>
-    public const int MostRuns = 100_000;
+    public const int MaxRuns = 100_000;
 
     public static readonly AdmissionLimit AgentDefault = new("api-default:agent", 10_000, null);
     public static readonly AdmissionLimit CallerDefault = new("api-default:caller", 100, Money.Micro(100m));

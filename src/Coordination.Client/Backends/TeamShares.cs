@@ -3,7 +3,7 @@ namespace Coordination.Client;
 /// <summary>Divides an operator's limits between teams by weight, and lends what a team does not use. A limit in a team's code holds for that team alone. Pure.</summary>
 internal static class TeamShares
 {
-    /// <summary>A team waits this long for lent permits to return. Then it takes its share, so that a false report cannot starve it. It earns that patience back at a tenth of the speed.</summary>
+    /// <summary>A team waits this long for lent permits to return. Then it takes its share, so that a false report cannot starve it. It earns that timeout back at a tenth of the speed.</summary>
     private static readonly TimeSpan Recall = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns the part of the limits that the team wants: all of them while calls wait, and otherwise a quarter more than it uses.</summary>

@@ -153,7 +153,7 @@ public sealed partial class BallotClient
 
     /// <summary>Adds a ballot message to a unit of work. It is sent after the commit.</summary>
     /// <exception cref="ArgumentException">The message would break its contract.</exception>
-    internal void Say(IUnitOfWork work, IBallotMessage message, string tenant)
+    internal void Send(IUnitOfWork work, IBallotMessage message, string tenant)
     {
         // An invalid message would become a dead letter, and the caller would not notice.
         if (ContractReader.Check(message) is [var problem, ..])
@@ -177,7 +177,7 @@ public sealed partial class BallotClient
         }
 
         await using var work = units.Create();
-        Say(work, message, CurrentStep.TenantOf(tenant));
+        Send(work, message, CurrentStep.TenantOf(tenant));
         if (alongside is not null)
         {
             work.Execute(alongside);

@@ -10,7 +10,7 @@ internal static class BodyLimits
     public const int Most = 8 * 1024 * 1024;
 
     /// <summary>The limit for a value that is assembled from several, for example a step's input with the outputs it uses.</summary>
-    public const int MostTogether = 2 * Most;
+    public const int MaxTogether = 2 * Most;
 
     /// <summary>The limits for validating a message before its large parts are extracted.</summary>
     public static readonly ContractLimits WholeMessage = new() { MaxBodyBytes = Most + ContractLimits.Default.MaxBodyBytes };

@@ -65,10 +65,10 @@ internal sealed class BodyReader(SqlDialect sql, Func<Statement, CancellationTok
 
     private static void Bounded(long bytes, string name)
     {
-        if (bytes > BodyLimits.MostTogether)
+        if (bytes > BodyLimits.MaxTogether)
         {
             throw new BodyFault(
-                $"{name}: including the outputs of other steps, it has {bytes:N0} bytes; {BodyLimits.MostTogether:N0} are allowed."
+                $"{name}: including the outputs of other steps, it has {bytes:N0} bytes; {BodyLimits.MaxTogether:N0} are allowed."
             );
         }
     }

@@ -5,7 +5,7 @@ namespace Coordination.Workers;
 /// <summary>Sets, raises and lists budgets. It needs an operator's login, not a team's. Register it with <c>services.AddRunClient()</c>.</summary>
 public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
 {
-    private const int MostListed = 1_000;
+    private const int MaxListed = 1_000;
 
     /// <summary>An agent that starts together with the caller announces itself a moment later.</summary>
     private static readonly TimeSpan UntilAnnounced = TimeSpan.FromSeconds(3);
@@ -198,7 +198,7 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
             $"""
             SELECT {Sql.Raw(BudgetTable.Columns)}, {Sql.Now} AS now,
               (SELECT count(*) FROM coordination.budget_wait w WHERE w.budget_id = b.id AND b.mode = 'hold') AS held
-            FROM coordination.budget b WHERE {condition} ORDER BY held DESC, period IS NULL, changed_at DESC LIMIT {MostListed:literal}
+            FROM coordination.budget b WHERE {condition} ORDER BY held DESC, period IS NULL, changed_at DESC LIMIT {MaxListed:literal}
             """,
             row => Info(BudgetTable.Read(row).At(row.Time("now")), (int)row.Long("held")),
             cancellationToken

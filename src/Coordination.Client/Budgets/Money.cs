@@ -6,7 +6,7 @@ namespace Coordination.Client;
 internal static class Money
 {
     /// <summary>The most that one call is charged or counted, in millionths of a dollar and in tokens. No sum of such calls overflows.</summary>
-    public const long MostPerCall = 10_000_000_000;
+    public const long MaxPerCall = 10_000_000_000;
 
     public static long Micro(decimal usd) => (long)Math.Round(usd * 1_000_000m);
 

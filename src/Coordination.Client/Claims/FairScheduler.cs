@@ -13,7 +13,7 @@ namespace Coordination.Client;
 internal sealed class FairScheduler
 {
     private const int Round = 8;
-    private const int MostCursors = 1_000;
+    private const int MaxCursors = 1_000;
 
     private readonly ConcurrentDictionary<string, Cursors> types = new(StringComparer.Ordinal);
 
@@ -145,7 +145,7 @@ internal sealed class FairScheduler
                 last.Add(cursor, name);
             }
 
-            if (last.Count > MostCursors)
+            if (last.Count > MaxCursors)
             {
                 last.RemoveAt(0);
             }

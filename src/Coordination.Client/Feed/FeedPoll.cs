@@ -12,7 +12,7 @@ internal sealed class FeedPoll<TRequest, TPage>(
     where TRequest : notnull
     where TPage : class
 {
-    private const int MostRequests = 200;
+    private const int MaxRequests = 200;
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(40);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
@@ -45,7 +45,7 @@ internal sealed class FeedPoll<TRequest, TPage>(
         while (Take() is { } requests)
         {
             var (started, isBehind) = (time.GetTimestamp(), false);
-            foreach (var some in requests.Chunk(MostRequests))
+            foreach (var some in requests.Chunk(MaxRequests))
             {
                 try
                 {

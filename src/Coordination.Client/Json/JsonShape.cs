@@ -12,7 +12,7 @@ internal static class JsonShape
     private const int Deepest = 20;
 
     /// <summary>The maximum number of values in an example. A heavily recursive schema would otherwise exhaust memory.</summary>
-    private const int MostOfExample = 100;
+    private const int MaxOfExample = 100;
 
     /// <summary>Lists where a value does not fit the schema.</summary>
     /// <param name="schema">The schema. An invalid schema allows everything.</param>
@@ -39,7 +39,7 @@ internal static class JsonShape
     {
         try
         {
-            var left = MostOfExample;
+            var left = MaxOfExample;
             return Example(schema, schema, 0, ref left)?.ToJsonString();
         }
         catch (Exception broken) when (broken is InvalidOperationException or ArgumentException)

@@ -7,8 +7,8 @@ namespace Coordination.Client;
 /// <summary>Describes the difference between two JSON Schemas in words. The schemas may have any shape. Pure.</summary>
 internal sealed class SchemaChanges
 {
-    private const int MostChanges = 20;
-    private const int MostCharacters = 80;
+    private const int MaxChanges = 20;
+    private const int MaxCharacters = 80;
     private readonly List<string> changes = [];
     private readonly string noun;
 
@@ -32,9 +32,9 @@ internal sealed class SchemaChanges
                 : ["the schema changed, and one version contains text that is not valid Unicode"];
         }
 
-        return found.changes.Count <= MostChanges
+        return found.changes.Count <= MaxChanges
             ? found.changes
-            : [.. found.changes.Take(MostChanges), $"and {found.changes.Count - MostChanges} more changes"];
+            : [.. found.changes.Take(MaxChanges), $"and {found.changes.Count - MaxChanges} more changes"];
     }
 
     private void Compare(JsonElement before, JsonElement after, string path)
@@ -134,9 +134,8 @@ internal sealed class SchemaChanges
 
     /// <summary>Cuts a long text so that its first difference from the other one stays visible.</summary>
     private static string Excerpt(string text, string other) =>
-        text.AsSpan().CommonPrefixLength(other) is var common and > MostCharacters / 2
-        && Math.Max(text.Length, other.Length) > MostCharacters
-            ? Short($"…{text[(common - MostCharacters / 4)..]}")
+        text.AsSpan().CommonPrefixLength(other) is var common and > MaxCharacters / 2 && Math.Max(text.Length, other.Length) > MaxCharacters
+            ? Short($"…{text[(common - MaxCharacters / 4)..]}")
             : Short(text);
 
     private static string Keyword(string keyword) =>
@@ -164,5 +163,5 @@ internal sealed class SchemaChanges
 
     private static string Below(string path, string name) => path.Length == 0 ? name : $"{path}.{name}";
 
-    private static string Short(string text) => Text.Bounded(text, MostCharacters);
+    private static string Short(string text) => Text.Bounded(text, MaxCharacters);
 }

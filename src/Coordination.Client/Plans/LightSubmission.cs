@@ -33,7 +33,7 @@ internal sealed record LightSubmission(SubmitRun Message, IReadOnlyDictionary<st
         }
 
         var parts = new LargeParts();
-        var most = fits ? int.MaxValue : MostOfEach(sizes);
+        var most = fits ? int.MaxValue : MaxOfEach(sizes);
         var plan = whole.Plan with
         {
             Steps =
@@ -69,7 +69,7 @@ internal sealed record LightSubmission(SubmitRun Message, IReadOnlyDictionary<st
         );
 
     /// <summary>Returns how many bytes of each input may stay inline so that all inputs fit into the message.</summary>
-    private static int MostOfEach(List<int> sizes)
+    private static int MaxOfEach(List<int> sizes)
     {
         var most = Widest;
         while (most > 2 * LargeParts.OfReference && sizes.Sum(size => Math.Min(size, most)) > Limits.MaxPlanInputBytes)

@@ -116,10 +116,10 @@ public static class PlanCheck
     /// <summary>A value above the host's ceiling is valid: the host caps it.</summary>
     private static void CheckCalls(CallLimits? calls, ProblemList found)
     {
-        if (calls?.Depth is < 1 or > RunLimits.MostDepth)
-            found.Add("plan.calls.depth", $"{calls.Depth} must be from 1 to {RunLimits.MostDepth}");
-        if (calls?.Runs is < 1 or > RunLimits.MostDescendants)
-            found.Add("plan.calls.runs", $"{calls.Runs} must be from 1 to {RunLimits.MostDescendants}");
+        if (calls?.Depth is < 1 or > RunLimits.AbsoluteMaxDepth)
+            found.Add("plan.calls.depth", $"{calls.Depth} must be from 1 to {RunLimits.AbsoluteMaxDepth}");
+        if (calls?.Runs is < 1 or > RunLimits.AbsoluteMaxDescendants)
+            found.Add("plan.calls.runs", $"{calls.Runs} must be from 1 to {RunLimits.AbsoluteMaxDescendants}");
     }
 
     private static void CheckDependencies(PlanStep step, string path, PlanGraph graph, ProblemList found)

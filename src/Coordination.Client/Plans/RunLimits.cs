@@ -49,16 +49,16 @@ public sealed record RunLimits
     internal int MaxDescendants { get; init; } = 50;
 
     /// <summary>The highest <see cref="MaxDepth"/> that a plan or an agent type can ask for.</summary>
-    internal int DepthCeiling { get; init; } = MostDepth;
+    internal int DepthCeiling { get; init; } = AbsoluteMaxDepth;
 
     /// <summary>The highest <see cref="MaxDescendants"/> that a plan or an agent type can ask for.</summary>
-    internal int DescendantsCeiling { get; init; } = MostDescendants;
+    internal int DescendantsCeiling { get; init; } = AbsoluteMaxDescendants;
 
     /// <summary>The greatest depth below the root run that can be allowed in advance.</summary>
-    internal const int MostDepth = 15;
+    internal const int AbsoluteMaxDepth = 15;
 
     /// <summary>The hard limit on runs below a root run.</summary>
-    internal const int MostDescendants = 1_000;
+    internal const int AbsoluteMaxDescendants = 1_000;
 
     public TimeSpan MaxDeadline { get; init; } = TimeSpan.FromDays(30);
     public TimeSpan DefaultDeadline { get; init; } = TimeSpan.FromDays(7);
@@ -81,7 +81,7 @@ public sealed record RunLimits
     public TimeSpan QueueAllowance { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How often a run polls the state of an attempt without a result. A lost command or result is detected within this interval.</summary>
-    internal TimeSpan LookAgain { get; init; } = TimeSpan.FromMinutes(4);
+    internal TimeSpan PollInterval { get; init; } = TimeSpan.FromMinutes(4);
 
     /// <summary>How long a step or run may hold its locks if its plan names no limit.</summary>
     internal TimeSpan DefaultHold { get; init; } = TimeSpan.FromHours(1);

@@ -16,8 +16,8 @@ internal static class VotePlan
     /// <summary>An input must be an object, but a subject may be any value.</summary>
     private const string SubjectMember = "subject";
 
-    private const int MostOptions = Bounds.Flags + 1;
-    private static readonly int MostBytes = new RunLimits().MaxInputBytes;
+    private const int MaxOptions = Bounds.Flags + 1;
+    private static readonly int MaxBytes = new RunLimits().MaxInputBytes;
 
     /// <exception cref="ArgumentException">No ballot can be opened with these values.</exception>
     public static RunPlan Of(string agentType, string policy, string question, object? subject, string[] options)
@@ -26,13 +26,13 @@ internal static class VotePlan
         var findings = new Findings(closedLists: true);
         findings.Name($"The policy '{policy}'", policy);
         findings.Text("The question", question, Bounds.QuestionLength);
-        findings.Range("The number of options", options.Length, 2, MostOptions);
+        findings.Range("The number of options", options.Length, 2, MaxOptions);
         if (options.Any(string.IsNullOrWhiteSpace) || options.Distinct(StringComparer.Ordinal).Count() < options.Length)
             findings.Fault("The options", "must differ from each other, and must not be blank");
         foreach (var option in options.Where(name => name is "ABSTAIN" or "RECUSED" or { Length: > Bounds.OptionLength }))
             findings.Fault($"The option '{option}'", $"is reserved, or has more than {Bounds.OptionLength} characters");
-        if (JsonSize.Of(input) > MostBytes)
-            findings.Fault("The subject", $"has more than {MostBytes / 1024} KB: pass a reference instead");
+        if (JsonSize.Of(input) > MaxBytes)
+            findings.Fault("The subject", $"has more than {MaxBytes / 1024} KB: pass a reference instead");
         if (BodyReference.IsIn(input))
             findings.Fault("The subject", $"has the reserved member '{BodyReference.Member}'");
         if (findings.Problems.Count > 0)

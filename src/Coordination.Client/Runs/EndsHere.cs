@@ -9,7 +9,7 @@ internal sealed class EndsHere
     /// <summary>Raised when a suspended step can resume.</summary>
     public event Action? Woken;
 
-    public void Tell(Guid runId) => Ended?.Invoke(runId);
+    public void Notify(Guid runId) => Ended?.Invoke(runId);
 
     public void Wake() => Woken?.Invoke();
 }

@@ -10,7 +10,7 @@ namespace Coordination.Client;
 internal sealed class RunCommands(IUnitOfWorkFactory units, EnvelopeFactory envelopes)
 {
     private const string UniqueViolation = "23505";
-    private const int MostTries = 10;
+    private const int MaxTries = 10;
 
     private readonly LeftEffects left = new(units);
     private readonly EffectClient effects = new(units);
@@ -128,7 +128,7 @@ internal sealed class RunCommands(IUnitOfWorkFactory units, EnvelopeFactory enve
                 return true;
             }
             catch (Exception error)
-                when (tries < MostTries
+                when (tries < MaxTries
                     && error is GuardFailedException { Guard: LeftEffects.Changed } or DbException { SqlState: UniqueViolation }
                 )
             {

@@ -116,7 +116,7 @@ internal sealed class RunEnds
                     polledAt = time.GetTimestamp();
                     foreach (var letter in await queries.ParkedAsync(runs, CancellationToken.None))
                     {
-                        Take(letter.RunId)?.TrySetException(letter.Told());
+                        Take(letter.RunId)?.TrySetException(letter.ToException());
                     }
                 }
 

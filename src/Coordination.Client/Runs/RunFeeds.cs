@@ -189,7 +189,7 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
                 Reason = run.Reason,
                 ErasedAt = run.ErasedAt,
             },
-            null when await queries.ParkedAsync([runId], cancellationToken) is [var letter, ..] => throw letter.Told(),
+            null when await queries.ParkedAsync([runId], cancellationToken) is [var letter, ..] => throw letter.ToException(),
             _ => null,
         };
 

@@ -300,7 +300,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             $"""
             SELECT run_id, step_id, question_id, waiting_on, wait_ends_at FROM coordination.coord_v1_steps
             WHERE question_id IS NOT NULL AND waiting_on IS NOT NULL {Sql.If(runIds is not null, $"AND run_id {runIds ?? []:in}")}
-            ORDER BY run_id, position LIMIT {MostQuestions:literal}
+            ORDER BY run_id, position LIMIT {MaxQuestions:literal}
             """,
             row => new OpenQuestion
             {
@@ -314,7 +314,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             cancellationToken
         );
 
-    private const int MostQuestions = 1_000;
+    private const int MaxQuestions = 1_000;
 
     /// <summary>Reads the open questions of these runs as their agents sent them; none where the login may not read them.</summary>
     public async Task<IReadOnlyDictionary<(Guid RunId, string StepId, string QuestionId), InputRequired>> AskedAsync(
@@ -355,7 +355,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
 internal sealed record ParkedSubmission(long Id, string Reason, string Detail, Guid RunId)
 {
     /// <summary>Creates the exception for callers that wait for the run.</summary>
-    public TimeoutException Told() =>
+    public TimeoutException ToException() =>
         new(
             $"Run {RunId} cannot start: its submission is dead letter {Id}, {Reason}: {Detail} Fix the cause, then run `{PrintedCommand.Of("dead-letters retry", Id)}`."
         );

@@ -6,7 +6,7 @@ namespace Coordination.Client;
 /// <summary>Reads and awaits runs, and resolves their externally stored outputs.</summary>
 internal sealed class RunResults(RunQueries queries, TreeWaits waits, BodyStore bodies, TimeProvider time, EndsHere here)
 {
-    private const long MostOutputBytes = 64 * 1024 * 1024;
+    private const long MaxOutputBytes = 64 * 1024 * 1024;
     private static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
     private static readonly TimeSpan AfterRefusal = TimeSpan.FromMilliseconds(250);
 
@@ -98,7 +98,7 @@ internal sealed class RunResults(RunQueries queries, TreeWaits waits, BodyStore 
             return (null, error);
         }
 
-        return parked is [var letter, ..] ? throw letter.Told() : (run, null);
+        return parked is [var letter, ..] ? throw letter.ToException() : (run, null);
     }
 
     /// <summary>Resolves the run's stored outputs, the smallest first, up to the size limit. The rest are omitted.</summary>
@@ -109,7 +109,7 @@ internal sealed class RunResults(RunQueries queries, TreeWaits waits, BodyStore 
             return run;
         }
 
-        var (outputs, room) = (new Dictionary<string, JsonElement>(StringComparer.Ordinal), MostOutputBytes);
+        var (outputs, room) = (new Dictionary<string, JsonElement>(StringComparer.Ordinal), MaxOutputBytes);
         foreach (var (step, output) in run.Outputs.OrderBy(one => BodyReference.WholeSizeOf(one.Value)))
         {
             room -= BodyReference.WholeSizeOf(output);

@@ -3,7 +3,7 @@ namespace Coordination.Workers;
 /// <summary>What a stop covers.</summary>
 public sealed class StopTarget
 {
-    private const int MostName = 200;
+    private const int MaxName = 200;
 
     private StopTarget(string scope) => Scope = scope;
 
@@ -47,7 +47,7 @@ public sealed class StopTarget
     internal bool WithTree { get; }
 
     private static string Name(string name, string parameter) =>
-        string.IsNullOrWhiteSpace(name) || name.Length > MostName || name.Any(char.IsControl)
-            ? throw new ArgumentException($"A name must be 1 to {MostName} characters.", parameter)
+        string.IsNullOrWhiteSpace(name) || name.Length > MaxName || name.Any(char.IsControl)
+            ? throw new ArgumentException($"A name must be 1 to {MaxName} characters.", parameter)
             : name;
 }

@@ -101,7 +101,7 @@ internal static class AgentsCommand
                         Instances = instances,
                         Left = left,
                     },
-                    _ => Tell(invocation.Output, name, about, instances, left)
+                    _ => Print(invocation.Output, name, about, instances, left)
                 );
                 return ExitCode.Ok;
             }
@@ -109,7 +109,7 @@ internal static class AgentsCommand
         return command;
     }
 
-    private static void Tell(Output output, string type, AgentAbout about, IReadOnlyList<AgentRow> instances, LeftSteps left)
+    private static void Print(Output output, string type, AgentAbout about, IReadOnlyList<AgentRow> instances, LeftSteps left)
     {
         output.Line($"{type}: {about.Purpose ?? "no purpose is declared"}");
         output.Line($"owner: {about.Owner ?? NoOwner}{(about.Contact is null ? "" : $", {about.Contact}")}");

@@ -230,7 +230,7 @@ internal static class McpCommand
     private static ServerSettings SettingsOf(Invocation invocation, string path, ServerPin server, ILogger logger)
     {
         var options = new PinnedServerOptions { Variables = invocation.Terminal.Environment.GetValueOrDefault };
-        options.ConnectTimeout = invocation.Patience(absent: null) is { Ticks: > 0 } patience ? patience : options.ConnectTimeout;
+        options.ConnectTimeout = invocation.MaxWait(absent: null) is { Ticks: > 0 } maxWait ? maxWait : options.ConnectTimeout;
         return new ServerSettings(server.Name, server.Address, FolderOf(path), options, logger);
     }
 

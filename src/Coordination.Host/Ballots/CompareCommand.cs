@@ -12,7 +12,7 @@ namespace Coordination.Host.Ballots;
 /// <summary><c>ballots compare</c>: what another policy would have made of the last ballots.</summary>
 internal static class CompareCommand
 {
-    private const int MostRead = 100_000;
+    private const int MaxRead = 100_000;
 
     public static Command Build(Terminal terminal)
     {
@@ -39,7 +39,7 @@ internal static class CompareCommand
                 var rule = await RuleAsync(invocation.Arguments.GetValue(file)!, terminal, cancellationToken);
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var (name, most) = (invocation.Arguments.GetValue(policy), invocation.Arguments.GetValue(limit));
-                var held = await admin.Ballots.ListAsync("decided", null, name is null ? most : MostRead, cancellationToken);
+                var held = await admin.Ballots.ListAsync("decided", null, name is null ? most : MaxRead, cancellationToken);
                 var trials = new List<ComparedBallot>();
                 foreach (var ballot in held.Where(ballot => name is null || ballot.Policy == name).Take(most))
                 {

@@ -15,7 +15,7 @@ internal enum SkipReason
 /// <summary>One entry of a price file. It has a price, a reason to skip it, or a problem.</summary>
 internal sealed record PriceEntry(string Name)
 {
-    private const int MostTiers = 8;
+    private const int MaxTiers = 8;
 
     private static readonly string[] LocalProviders = ["ollama", "ollama_chat", "lmstudio", "lm_studio"];
 
@@ -60,8 +60,8 @@ internal sealed record PriceEntry(string Name)
             return this with { Skipped = SkipReason.NotPricedByToken };
         if (rates.Input is not { } input || (rates.Output ?? (hasOutput ? (long?)null : 0)) is not { } output)
             throw new FormatException($"it has no {(rates.Input is null ? "input" : "output")} price");
-        if (ordered.Count > MostTiers || ordered.DistinctBy(tier => tier.Above).Count() < ordered.Count)
-            throw new FormatException($"it must have at most {MostTiers} tiers, each with its own threshold");
+        if (ordered.Count > MaxTiers || ordered.DistinctBy(tier => tier.Above).Count() < ordered.Count)
+            throw new FormatException($"it must have at most {MaxTiers} tiers, each with its own threshold");
         var isLocal =
             LocalProviders.Contains(provider, StringComparer.OrdinalIgnoreCase) && !Name.EndsWith("cloud", StringComparison.Ordinal);
         var isFree = input == 0 && output == 0 && (isLocal || IsNamedFree(Name));

@@ -14,7 +14,7 @@ internal sealed record PriceFile(
 )
 {
     /// <summary>Every worker keeps the whole list in memory.</summary>
-    private const int MostEntries = 50_000;
+    private const int MaxEntries = 50_000;
 
     private static readonly JsonDocumentOptions Lenient = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
 
@@ -27,10 +27,10 @@ internal sealed record PriceFile(
             using var document = JsonDocument.Parse(text, Lenient);
             if (document.RootElement.ValueKind != JsonValueKind.Object)
                 throw new CommandFailure(ExitCode.Usage, $"{file} must be a JSON object in the format of LiteLLM or models.dev.");
-            var entries = document.RootElement.EnumerateObject().SelectMany(EntriesOf).Take(MostEntries + 1).ToList();
-            return entries.Count <= MostEntries
+            var entries = document.RootElement.EnumerateObject().SelectMany(EntriesOf).Take(MaxEntries + 1).ToList();
+            return entries.Count <= MaxEntries
                 ? Of(entries)
-                : throw new CommandFailure(ExitCode.Usage, $"{file} has more than {MostEntries} entries. Import only the models you use.");
+                : throw new CommandFailure(ExitCode.Usage, $"{file} has more than {MaxEntries} entries. Import only the models you use.");
         }
         catch (JsonException fault)
         {

@@ -9,7 +9,7 @@ namespace Coordination.Host.Budgets;
 /// <summary><c>prices</c>: the price list that all workers use.</summary>
 internal static class PricesCommand
 {
-    private const int MostNamed = 100;
+    private const int MaxNamed = 100;
 
     public static Command Build(Terminal terminal) =>
         new("prices", "Import and list the prices of models.") { Import(terminal), List(terminal) };
@@ -99,10 +99,10 @@ internal static class PricesCommand
     {
         if (list.Invalid.Count > 0)
             yield return $"Skipped {list.Invalid.Count} invalid:";
-        foreach (var entry in list.Invalid.Take(MostNamed))
+        foreach (var entry in list.Invalid.Take(MaxNamed))
             yield return $"  '{entry.Model}': {entry.Problem}";
-        if (list.Invalid.Count > MostNamed)
-            yield return $"  and {list.Invalid.Count - MostNamed} more, which --json names";
+        if (list.Invalid.Count > MaxNamed)
+            yield return $"  and {list.Invalid.Count - MaxNamed} more, which --json names";
     }
 
     private static Command List(Terminal terminal)

@@ -9,7 +9,7 @@ namespace Coordination.Host.Budgets;
 /// <summary><c>spend</c>: breaks the cost of paid calls down.</summary>
 internal static class SpendCommand
 {
-    private const int MostDays = 3_660;
+    private const int MaxDays = 3_660;
 
     public static Command Build(Terminal terminal)
     {
@@ -93,11 +93,11 @@ internal static class SpendCommand
         return
             text is [.. var digits, 'd']
             && int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var days)
-            && days is >= 1 and <= MostDays
+            && days is >= 1 and <= MaxDays
             ? today.AddDays(1 - days)
             : throw new CommandFailure(
                 ExitCode.Usage,
-                $"--since '{Text.Bounded(text, 64)}' must be from 1d to {MostDays}d, or a date such as 2026-01-31. Spend is summed by whole UTC days."
+                $"--since '{Text.Bounded(text, 64)}' must be from 1d to {MaxDays}d, or a date such as 2026-01-31. Spend is summed by whole UTC days."
             );
     }
 

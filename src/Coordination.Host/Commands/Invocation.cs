@@ -23,7 +23,7 @@ internal sealed class Invocation
     public bool Verbose => Arguments.GetValue(GlobalOptions.Verbose);
 
     /// <summary>How long this command waits for a server; null: as long as it takes.</summary>
-    public TimeSpan? Patience(TimeSpan? absent) =>
+    public TimeSpan? MaxWait(TimeSpan? absent) =>
         Arguments.GetValue(GlobalOptions.ConnectTimeout) is { } seconds ? TimeSpan.FromSeconds(seconds) : absent;
 
     /// <summary>The settings from file, environment and command line, checked.</summary>

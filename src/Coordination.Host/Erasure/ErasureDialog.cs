@@ -8,7 +8,7 @@ namespace Coordination.Host.CommandLine;
 internal static class ErasureDialog
 {
     private const int TreesPerNote = 100;
-    private const int MostListed = 20;
+    private const int MaxListed = 20;
 
     public static Command Attach(
         Command command,
@@ -98,9 +98,9 @@ internal static class ErasureDialog
     {
         if (items.Count > 0)
             output.Line($"{title}:");
-        foreach (var item in items.Take(MostListed))
+        foreach (var item in items.Take(MaxListed))
             output.Line($"  {item}");
-        if (items.Count > MostListed)
-            output.Line($"  and {items.Count - MostListed} more; --json lists all");
+        if (items.Count > MaxListed)
+            output.Line($"  and {items.Count - MaxListed} more; --json lists all");
     }
 }

@@ -80,7 +80,7 @@ internal sealed class ModelServer
     /// <summary>Returns the vendor's own SDK, without its retries and with a timeout that never comes first.</summary>
     public IChatClient Client(HttpClient http)
     {
-        var patience = TimeSpan.FromDays(1);
+        var maxWait = TimeSpan.FromDays(1);
         if (Api == AnthropicApi)
         {
             return new AnthropicClient
@@ -90,7 +90,7 @@ internal sealed class ModelServer
                 BaseUrl = endpoint.AbsoluteUri.TrimEnd('/'),
                 HttpClient = http,
                 MaxRetries = 0,
-                Timeout = patience,
+                Timeout = maxWait,
             }.AsIChatClient(Model);
         }
 
@@ -99,7 +99,7 @@ internal sealed class ModelServer
             Endpoint = endpoint,
             Transport = new HttpClientPipelineTransport(http),
             RetryPolicy = new ClientRetryPolicy(0),
-            NetworkTimeout = patience,
+            NetworkTimeout = maxWait,
         };
         return new OpenAIClient(new ApiKeyCredential(key ?? NoKey), options).GetChatClient(Model).AsIChatClient();
     }

@@ -10,7 +10,7 @@ namespace Coordination.Host.Models;
 /// <param name="RunAsync">Says what has worked, or throws a <see cref="PermanentFailure"/>.</param>
 internal sealed record Probe(string Name, int MostCalls, string Remedy, Func<IChatClient, AgentContext, Task<string>> RunAsync)
 {
-    private const int MostOutputTokens = 2_048;
+    private const int MaxOutputTokens = 2_048;
     private const string Greeting = "Say hello in one short sentence.";
     private const string Lookup = "Call the tool get_weather once for Oslo. Then report the weather.";
 
@@ -85,7 +85,7 @@ internal sealed record Probe(string Name, int MostCalls, string Remedy, Func<ICh
         context.ReadTool((City city) => $"It is cloudy and cold in {city}.", "get_weather", "Returns the current weather in a city.");
 
     private static ChatOptions Options(AITool? tool = null) =>
-        new() { MaxOutputTokens = MostOutputTokens, Tools = tool is null ? null : [tool] };
+        new() { MaxOutputTokens = MaxOutputTokens, Tools = tool is null ? null : [tool] };
 
     private static void Require(bool condition, string otherwise)
     {

@@ -35,14 +35,14 @@ internal sealed class ProbeEngine : IAsyncDisposable
             await host.Services.GetRequiredService<PriceClient>().SetAsync(prices, AgentType, cancellationToken);
     }
 
-    public async Task RunAsync(Trial trial, TimeSpan patience, CancellationToken cancellationToken)
+    public async Task RunAsync(Trial trial, TimeSpan maxWait, CancellationToken cancellationToken)
     {
         var (runs, name) = (host.Services.GetRequiredService<RunClient>(), trial.Probe.Name);
         trials[name] = trial;
         var plan = Plan.Named(AgentType)
-            .Step(name, AgentType, new ProbeName(name), timeout: patience, retry: new RetryPolicy { MaxAttempts = 2, BaseDelayMs = 0 });
+            .Step(name, AgentType, new ProbeName(name), timeout: maxWait, retry: new RetryPolicy { MaxAttempts = 2, BaseDelayMs = 0 });
         var run = await runs.SubmitAsync(plan, cancellationToken: cancellationToken);
-        trial.Run = await runs.WaitAsync(run, patience, cancellationToken);
+        trial.Run = await runs.WaitAsync(run, maxWait, cancellationToken);
         trial.Journal = await host.Services.GetRequiredService<EffectClient>().JournalAsync(run, cancellationToken: cancellationToken);
     }
 

@@ -5,7 +5,7 @@ internal sealed class Secrets(string? key, Uri endpoint)
 {
     private const string Hidden = "[hidden]";
     private const int ShortestToken = 16;
-    private const int MostShown = 300;
+    private const int MaxShown = 300;
 
     /// <summary>Servers also quote a key shortened or escaped, so a word is hidden if it shares this many characters with a secret.</summary>
     private const int PartLength = 6;
@@ -23,8 +23,8 @@ internal sealed class Secrets(string? key, Uri endpoint)
     /// <summary>Returns the text as one short line.</summary>
     public string Hide(string text)
     {
-        var words = text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Take(MostShown);
-        return Text.Bounded(string.Join(' ', words.Select(word => IsSecret(word) ? Hidden : word)), MostShown);
+        var words = text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Take(MaxShown);
+        return Text.Bounded(string.Join(' ', words.Select(word => IsSecret(word) ? Hidden : word)), MaxShown);
     }
 
     private bool IsSecret(string word) => Array.Exists(parts, part => word.Contains(part, StringComparison.OrdinalIgnoreCase));

@@ -20,7 +20,7 @@ namespace Coordination.Host.CommandLine;
 /// <summary>The program <c>coordination</c>: all its commands, in the order the help shows them.</summary>
 internal static class CoordinationCommand
 {
-    // A host lets running messages end; whoever stops it (systemd, Docker) has a longer patience of its own.
+    // A host lets running messages end; whoever stops it (systemd, Docker) has a longer timeout of its own.
     private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(60);
 
     // Longer than the longest ShutdownGrace and CancelGrace, which limit a worker's stop.

@@ -77,7 +77,7 @@ internal static class HostCommand
     private static async Task<int> ServeAsync(WebApplication app, Service service, bool migrate, CancellationToken cancellationToken)
     {
         var (settings, log) = (service.Settings, service.Log);
-        void Say(string text) => log.Write(text);
+        void Log(string text) => log.Write(text);
 
         // Before any server is waited for: who has set something wrong learns all of it at once.
         app.Services.GetService<IStartupValidator>()?.Validate();
@@ -88,26 +88,26 @@ internal static class HostCommand
             log.Write(weakness, LogLevel.Warning);
         var migrator = app.Services.GetRequiredService<SchemaMigrator>();
         if (migrate)
-            await migrator.MigrateAsync(new MigrationProgress(step => Say($"Applying {step.Module}/{step.Migration}.")), cancellationToken);
+            await migrator.MigrateAsync(new MigrationProgress(step => Log($"Applying {step.Module}/{step.Migration}.")), cancellationToken);
         await service.AwaitMigrationsAsync(app.Services, waitsByDefault: false, cancellationToken);
         await service.AwaitBrokerAsync(cancellationToken);
 
         await app.StartAsync(cancellationToken);
-        Say($"Host started on {settings.Broker} and {settings.DatabaseName}. Health: {string.Join(", ", app.Urls)}/health/ready");
-        Say($"Defaults: those of release {ProgramDefaults.Of(app.Services).Release} ({SettingNames.Defaults}).");
+        Log($"Host started on {settings.Broker} and {settings.DatabaseName}. Health: {string.Join(", ", app.Urls)}/health/ready");
+        Log($"Defaults: those of release {ProgramDefaults.Of(app.Services).Release} ({SettingNames.Defaults}).");
         if (settings.Monitor.Enabled)
-            Say($"Monitor: {MonitorHosting.AddressOf(app, settings.Monitor)}");
+            Log($"Monitor: {MonitorHosting.AddressOf(app, settings.Monitor)}");
         if (settings.Mcp is { } mcp)
-            Say($"MCP server: the tools of {mcp.ToolsFile} at {mcp.Address ?? string.Join(", ", app.Urls.Select(url => $"{url}/mcp"))}");
+            Log($"MCP server: the tools of {mcp.ToolsFile} at {mcp.Address ?? string.Join(", ", app.Urls.Select(url => $"{url}/mcp"))}");
         if (settings.Api is { } api)
-            Say($"HTTP API: the entries of {api.ToolsFile} at {string.Join(", ", app.Urls.Select(url => $"{url}/api/v1"))}");
+            Log($"HTTP API: the entries of {api.ToolsFile} at {string.Join(", ", app.Urls.Select(url => $"{url}/api/v1"))}");
         var consensus = app.Services.GetRequiredService<ConsensusOptions>();
-        Say(
+        Log(
             settings.Configuration[SettingNames.ConsensusFile] is { Length: > 0 } file
                 ? $"Ballots: {consensus.Voters.Count} voters and {consensus.Policies.Count} policies ({string.Join(", ", consensus.Policies.Select(p => p.Id))}) from {file}."
                 : $"Ballots: all are rejected, as there are no policies. Set {SettingNames.ConsensusFile} to a file of voters and policies."
         );
-        app.Lifetime.ApplicationStopping.Register(() => Say("Shutting down: finishing the messages in progress."));
+        app.Lifetime.ApplicationStopping.Register(() => Log("Shutting down: finishing the messages in progress."));
         await app.WaitForShutdownAsync(cancellationToken);
         return ExitCode.Ok;
     }

@@ -49,7 +49,7 @@ internal static class MigrateCommand
                     await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                     return await ReportAsync(invocation, pending: [], admin.Views, cancellationToken);
                 }
-                await Servers.DatabaseAsync(invocation, settings, patience: null, invocation.Output.Note, cancellationToken);
+                await Servers.DatabaseAsync(invocation, settings, maxWait: null, invocation.Output.Note, cancellationToken);
                 var services = new ServiceCollection();
                 services.AddLogging();
                 services.AddHosted(settings);

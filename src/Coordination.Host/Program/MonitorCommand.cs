@@ -50,7 +50,7 @@ internal static class MonitorCommand
                 await using var service = new Service(invocation, settings, "Coordination.Host", settings.Urls)
                 {
                     WaitsForSetup = invocation.Arguments.GetValue(waitForSetup),
-                    DefaultTimeout = Servers.CommandPatience,
+                    DefaultTimeout = Servers.CommandTimeout,
                 };
                 return await service.UntilStoppedAsync(() => ServeAsync(service, settings, cancellationToken), cancellationToken);
             }

@@ -3,7 +3,7 @@ namespace Coordination.Host.CommandLine;
 /// <summary>Prints the state of a restore.</summary>
 internal static class RestorePrinter
 {
-    private const int MostListed = 50;
+    private const int MaxListed = 50;
 
     public static void Show(Output output, RestoreReport report) =>
         output.Show(
@@ -97,9 +97,9 @@ internal static class RestorePrinter
         var lines = items.ToList();
         if (lines.Count > 0)
             output.Line($"{title} ({lines.Count}):");
-        foreach (var line in lines.Take(MostListed))
+        foreach (var line in lines.Take(MaxListed))
             output.Line($"  {line}");
-        if (lines.Count > MostListed)
-            output.Line($"  and {lines.Count - MostListed} more; --json lists all");
+        if (lines.Count > MaxListed)
+            output.Line($"  and {lines.Count - MaxListed} more; --json lists all");
     }
 }

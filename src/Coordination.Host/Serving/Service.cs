@@ -101,10 +101,10 @@ internal sealed class Service : IAsyncDisposable
     }
 
     public Task AwaitDatabaseAsync(CancellationToken cancellationToken) =>
-        AwaitAsync("the database", DatabaseProbe.Server(Settings), token => DatabaseProbe.LookAsync(Settings, token), cancellationToken);
+        AwaitAsync("the database", DatabaseProbe.Server(Settings), token => DatabaseProbe.CheckAsync(Settings, token), cancellationToken);
 
     public Task AwaitBrokerAsync(CancellationToken cancellationToken) =>
-        AwaitAsync("the broker", BrokerProbe.Server(Settings), token => BrokerProbe.LookAsync(Settings, token), cancellationToken);
+        AwaitAsync("the broker", BrokerProbe.Server(Settings), token => BrokerProbe.CheckAsync(Settings, token), cancellationToken);
 
     /// <exception cref="SchemaOutdatedException">Migrations are missing, and the command does not wait for them.</exception>
     public Task AwaitMigrationsAsync(IServiceProvider services, bool waitsByDefault, CancellationToken cancellationToken)
@@ -142,8 +142,12 @@ internal sealed class Service : IAsyncDisposable
 
     private Task AwaitAsync(string what, string server, Func<CancellationToken, Task<Finding>> check, CancellationToken cancellationToken)
     {
-        var timeout = Invocation.Patience(WaitsForSetup ? null : DefaultTimeout);
-        return new Patience(timeout, TimeProvider.System, text => Log.Write(text)).UntilAnswersAsync(server, CheckAsync, cancellationToken);
+        var timeout = Invocation.MaxWait(WaitsForSetup ? null : DefaultTimeout);
+        return new ServerWait(timeout, TimeProvider.System, text => Log.Write(text)).UntilAnswersAsync(
+            server,
+            CheckAsync,
+            cancellationToken
+        );
 
         async Task<Finding> CheckAsync(CancellationToken token)
         {

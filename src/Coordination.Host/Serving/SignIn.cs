@@ -72,7 +72,7 @@ internal static partial class SignIn
         const string Reason = "the claim of your tenants has more values than fit into a session. Ask for fewer, or for '*'";
         Refused(LogOf(context.HttpContext), Reason);
         context.HandleResponse();
-        await SayAsync(context.Response, StatusCodes.Status401Unauthorized, $"You could not be signed in: {Reason}.\n");
+        await RespondAsync(context.Response, StatusCodes.Status401Unauthorized, $"You could not be signed in: {Reason}.\n");
     }
 
     private static ILogger LogOf(HttpContext context) =>
@@ -82,7 +82,7 @@ internal static partial class SignIn
     {
         Refused(LogOf(context.HttpContext), context.Failure?.GetBaseException().Message ?? "no reason was given");
         context.HandleResponse();
-        return SayAsync(
+        return RespondAsync(
             context.Response,
             StatusCodes.Status401Unauthorized,
             $"You could not be signed in: the identity provider's response was rejected. The server's log has the reason.\nTry again: {home}\n"
@@ -96,14 +96,14 @@ internal static partial class SignIn
             return Task.CompletedTask;
         // Back on the page the provider would sign the same person in again.
         context.HandleResponse();
-        return SayAsync(
+        return RespondAsync(
             context.Response,
             StatusCodes.Status200OK,
             "You are signed out here. The identity provider offers no way to end its own session: sign out there as well, or close the browser.\n"
         );
     }
 
-    private static Task SayAsync(HttpResponse response, int status, string text)
+    private static Task RespondAsync(HttpResponse response, int status, string text)
     {
         response.StatusCode = status;
         response.ContentType = "text/plain; charset=utf-8";

@@ -9,11 +9,11 @@ namespace Coordination.Host.Startup;
 /// <summary>Looks whether the broker can be used.</summary>
 internal static class BrokerProbe
 {
-    private static readonly TimeSpan PerLook = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
 
     public static string Server(HostSettings settings) => $"RabbitMQ at {settings.Broker}";
 
-    public static async Task<Finding> LookAsync(HostSettings settings, CancellationToken cancellationToken)
+    public static async Task<Finding> CheckAsync(HostSettings settings, CancellationToken cancellationToken)
     {
         var address = settings.Broker!;
         var factory = new ConnectionFactory
@@ -21,7 +21,7 @@ internal static class BrokerProbe
             UserName = address.User,
             Password = address.Password,
             VirtualHost = address.VirtualHost,
-            RequestedConnectionTimeout = PerLook,
+            RequestedConnectionTimeout = ProbeTimeout,
             AutomaticRecoveryEnabled = false,
             ClientProvidedName = "coordination: connectivity check",
         };

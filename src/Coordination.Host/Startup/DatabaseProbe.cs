@@ -7,18 +7,20 @@ namespace Coordination.Host.Startup;
 /// <summary>Looks whether the database can be used.</summary>
 internal static class DatabaseProbe
 {
-    private const int SecondsPerLook = 5;
+    private const int ProbeTimeoutSeconds = 5;
 
     public static string Server(HostSettings settings) => $"PostgreSQL at {settings.DatabaseName}";
 
-    public static async Task<Finding> LookAsync(HostSettings settings, CancellationToken cancellationToken)
+    public static async Task<Finding> CheckAsync(HostSettings settings, CancellationToken cancellationToken)
     {
         var connection = new NpgsqlConnectionStringBuilder(settings.Database!.ConnectionString)
         {
             Pooling = false,
             Enlist = false,
             Timeout =
-                settings.Database.ShouldSerialize("Timeout") && settings.Database.Timeout > 0 ? settings.Database.Timeout : SecondsPerLook,
+                settings.Database.ShouldSerialize("Timeout") && settings.Database.Timeout > 0
+                    ? settings.Database.Timeout
+                    : ProbeTimeoutSeconds,
         };
         try
         {

@@ -41,7 +41,7 @@ internal sealed class ManagedBroker(ManagementApi api, TeamTarget target, string
         try
         {
             await CallAsync(() =>
-                new Patience(invocation.Patience(StartsWithin), TimeProvider.System, invocation.Output.Note).UntilAnswersAsync(
+                new ServerWait(invocation.MaxWait(StartsWithin), TimeProvider.System, invocation.Output.Note).UntilAnswersAsync(
                     $"RabbitMQ's management API at {address.Host}:{address.Port}",
                     token => broker.ProbeAsync(address, token),
                     cancellationToken

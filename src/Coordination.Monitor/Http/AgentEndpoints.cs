@@ -9,7 +9,7 @@ internal static class AgentEndpoints
             async (AgentReads agents, BrokerQueues broker, CancellationToken ct) =>
             {
                 // Somebody looks: the next reading knows what waits in the broker.
-                await broker.LookAsync(ct);
+                await broker.PollAsync(ct);
                 return Answer.Of(await agents.GetAsync(ct));
             }
         );

@@ -2,7 +2,7 @@ namespace Coordination.Monitor;
 
 internal static class DeadLetterEndpoints
 {
-    public static void MapLetter(this RouteGroupBuilder api)
+    public static void MapDeadLetter(this RouteGroupBuilder api)
     {
         api.MapGet("/dead-letters/groups", async (GroupReads groups, CancellationToken ct) => Answer.Of(await groups.GetAsync(ct)));
         api.MapGet(

@@ -6,21 +6,21 @@ namespace Coordination.Monitor;
 /// <summary>What people ask to be done, read strictly.</summary>
 internal static class JsonBody
 {
-    private const int MostBytes = 1024 * 1024;
+    private const int MaxBytes = 1024 * 1024;
 
     /// <exception cref="Refusal">It is no JSON, too large, or not of this kind.</exception>
     public static async Task<T> ReadAsync<T>(HttpRequest request, CancellationToken cancellationToken)
     {
         if (request.ContentType is null || !request.ContentType.StartsWith("application/json", StringComparison.OrdinalIgnoreCase))
             throw Refusal.Of(HttpStatusCode.UnsupportedMediaType, "NOT_JSON", "The request is not application/json");
-        if (request.ContentLength > MostBytes)
+        if (request.ContentLength > MaxBytes)
             throw Refusal.Of(HttpStatusCode.RequestEntityTooLarge, "TOO_LARGE", "The request is larger than 1 MB");
         using var body = new MemoryStream();
         var buffer = new byte[16 * 1024];
         for (int read; (read = await request.Body.ReadAsync(buffer, cancellationToken)) > 0; )
         {
             body.Write(buffer, 0, read);
-            if (body.Length > MostBytes)
+            if (body.Length > MaxBytes)
                 throw Refusal.Of(HttpStatusCode.RequestEntityTooLarge, "TOO_LARGE", "The request is larger than 1 MB");
         }
         try

@@ -21,20 +21,20 @@ public sealed record Pulse(DateTimeOffset At, long LagMs, NavCounts Nav);
 internal sealed record LiveEvent(long Position, string Topic, byte[] Bytes)
 {
     /// <summary>What tells of the work of several tenants; null: it tells only that something has changed.</summary>
-    private object? Told { get; init; }
+    private object? Content { get; init; }
 
     public static LiveEvent Of<T>(long position, string feed, string topic, T data)
     {
         var json = JsonSerializer.Serialize(data, MonitorJson.Options);
         return new LiveEvent(position, topic, Encoding.UTF8.GetBytes($"id: {feed}-{position}\nevent: {topic}\ndata: {json}\n\n"))
         {
-            Told = data as RunPatch ?? (object?)(data as Pulse),
+            Content = data as RunPatch ?? (object?)(data as Pulse),
         };
     }
 
     /// <summary>What whoever is kept to these tenants hears of it; null: nothing.</summary>
     public LiveEvent? Within(IReadOnlySet<string> tenants, string feed) =>
-        Told switch
+        Content switch
         {
             RunPatch patch => patch.Rows.Where(run => tenants.Contains(run.Tenant)).ToList() is var own && own.Count + patch.More > 0
                 ? Of(Position, feed, Topic, patch with { Rows = own })

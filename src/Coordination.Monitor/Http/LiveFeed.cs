@@ -79,7 +79,7 @@ internal sealed class LiveFeed
     }
 
     /// <summary>Tells these alone that they have missed something.</summary>
-    public void TellOfGap(IReadOnlyList<Listener> some)
+    public void ReportGap(IReadOnlyList<Listener> some)
     {
         lock (gate)
         {

@@ -13,7 +13,7 @@ internal sealed partial class LiveWatch(
     ILogger<LiveWatch> logger
 ) : DetachedService
 {
-    private const int MostRows = 200;
+    private const int MaxRows = 200;
     private static readonly TimeSpan Every = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan ProbeEvery = TimeSpan.FromMilliseconds(600);
     private static readonly TimeSpan PulseEvery = TimeSpan.FromSeconds(2);
@@ -57,7 +57,7 @@ internal sealed partial class LiveWatch(
                     probed = time.GetTimestamp();
                     await ProbeAsync(stoppingToken);
                 }
-                feed.TellOfGap(newcomers);
+                feed.ReportGap(newcomers);
                 if (pulsed == 0 || listeners > known || time.GetElapsedTime(pulsed) >= PulseEvery)
                 {
                     pulsed = time.GetTimestamp();
@@ -107,16 +107,16 @@ internal sealed partial class LiveWatch(
             version = (await probes.ListAsync(cancellationToken)).Version;
             return;
         }
-        var rows = await list.ChangedAsync(version, MostRows + 1, cancellationToken);
+        var rows = await list.ChangedAsync(version, MaxRows + 1, cancellationToken);
         if (rows.Count == 0)
             return;
         var more = 0;
-        if (rows.Count > MostRows)
+        if (rows.Count > MaxRows)
         {
             // Nobody reads so many: the rest is a number, and whoever cares reads the list again.
             var newest = (await probes.ListAsync(cancellationToken)).Version;
-            more = (int)Math.Min(int.MaxValue, newest - rows[MostRows - 1].Version);
-            rows = [.. rows.Take(MostRows)];
+            more = (int)Math.Min(int.MaxValue, newest - rows[MaxRows - 1].Version);
+            rows = [.. rows.Take(MaxRows)];
             version = newest;
         }
         else
@@ -158,7 +158,7 @@ internal sealed partial class LiveWatch(
         if (overview && wanted.Contains("overview") && time.GetElapsedTime(overviewed) >= OverviewEvery)
         {
             (overview, overviewed) = (false, time.GetTimestamp());
-            Tell("overview");
+            Notify("overview");
         }
         var single = wanted
             .Select(topic => topic.Split(':') is [var kind, var text] && Guid.TryParse(text, out var id) ? (Kind: kind, Id: id) : default)
@@ -178,11 +178,11 @@ internal sealed partial class LiveWatch(
         last[topic] = now;
         if (known && before == now)
             return false;
-        Tell(topic);
+        Notify(topic);
         return true;
     }
 
-    private void Tell(string topic)
+    private void Notify(string topic)
     {
         // A single run, ballot or operation is read for each viewer.
         if (!topic.Contains(':', StringComparison.Ordinal))

@@ -38,7 +38,7 @@ public static class MonitorEndpoints
         api.MapBallot();
         api.MapEffect();
         api.MapTimer();
-        api.MapLetter();
+        api.MapDeadLetter();
         api.MapAgent();
         api.MapBackend();
         api.MapAdmission();

@@ -24,8 +24,8 @@ internal static class NamedRequest
 
     /// <exception cref="Refusal">The reason is missing or invalid.</exception>
     public static string Reason(string reason) =>
-        string.IsNullOrWhiteSpace(reason) || reason.Length > OperationCheck.MostReason
-            ? throw Bad("reason", $"Give a reason of 1 to {OperationCheck.MostReason} characters for the audit log.")
+        string.IsNullOrWhiteSpace(reason) || reason.Length > OperationCheck.MaxReason
+            ? throw Bad("reason", $"Give a reason of 1 to {OperationCheck.MaxReason} characters for the audit log.")
         : PlainText.Fault(reason) is { } fault ? throw Bad("reason", fault)
         : reason;
 

@@ -113,7 +113,7 @@ internal static class QueryEndpoints
                 await response.Body.WriteAsync(json ? RunExport.Json(run) : Encoding.UTF8.GetBytes(RunExport.Line(run, asOf)), stop);
                 written++;
             }
-            if (next is null || written >= RunExport.MostRows)
+            if (next is null || written >= RunExport.MaxRows)
                 break;
             await response.Body.FlushAsync(stop);
             (rows, next) = await list.PageAsync(conditions, RunSort.Default, next, asOf, ExportBatch, stop);

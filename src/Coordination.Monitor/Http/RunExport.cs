@@ -6,7 +6,7 @@ namespace Coordination.Monitor;
 /// <summary>The list as a file: CSV for spreadsheets, or a JSON array.</summary>
 internal static class RunExport
 {
-    public const int MostRows = 100_000;
+    public const int MaxRows = 100_000;
 
     private static readonly (string Name, Func<RunSummary, DateTimeOffset, object?> Of)[] Columns =
     [

@@ -3,7 +3,7 @@ namespace Coordination.Monitor;
 /// <summary>Configures signed webhook notifications about items that need attention.</summary>
 public sealed class NoticeOptions
 {
-    private const int MostInLine = 10;
+    private const int MaxInLine = 10;
 
     /// <summary>The receivers in escalation order, at most 10. Of those whose filters match an item, each is notified <see cref="NextAfter"/> later than the one before. Empty turns notifications off.</summary>
     public IList<NoticeReceiver> Line { get; } = [];
@@ -21,15 +21,15 @@ public sealed class NoticeOptions
     public Uri? PageAddress { get; set; }
 
     /// <summary>The polling interval for due notifications.</summary>
-    internal TimeSpan LookEvery { get; set; } = TimeSpan.FromSeconds(10);
+    internal TimeSpan PollInterval { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The delay before the first retry. It doubles with each retry, up to an hour.</summary>
     internal TimeSpan TryAgainAfter { get; set; } = TimeSpan.FromSeconds(30);
 
     internal IEnumerable<string> Faults()
     {
-        if (Line.Count > MostInLine)
-            yield return $"NoticeOptions.Line has {Line.Count} receivers: at most {MostInLine} are allowed.";
+        if (Line.Count > MaxInLine)
+            yield return $"NoticeOptions.Line has {Line.Count} receivers: at most {MaxInLine} are allowed.";
         if (After < TimeSpan.Zero || After > TimeSpan.FromDays(1))
             yield return $"NoticeOptions.After is {After}: up to 1 day is allowed.";
         foreach (var (name, value) in new[] { (nameof(NextAfter), NextAfter), (nameof(RemindAfter), RemindAfter) })

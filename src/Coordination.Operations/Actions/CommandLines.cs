@@ -6,7 +6,7 @@ namespace Coordination.Operations;
 internal static class CommandLines
 {
     // A longer list has no command, because a shortened one would not do the same.
-    private const int MaxLetters = 200;
+    private const int MaxDeadLetters = 200;
 
     public static string? Of(OperationRequest request) => Build(request)?.ToString();
 
@@ -88,7 +88,7 @@ internal static class CommandLines
     }
 
     private static PrintedCommand? Letters(string verbs, IReadOnlyList<OperationTarget> targets) =>
-        targets.Count > MaxLetters ? null : PrintedCommand.Of(verbs, [.. targets.Select(target => target.Letter)]);
+        targets.Count > MaxDeadLetters ? null : PrintedCommand.Of(verbs, [.. targets.Select(target => target.Letter)]);
 
     private static string? Json(JsonElement value) => value.ValueKind == JsonValueKind.Undefined ? null : value.GetRawText();
 }

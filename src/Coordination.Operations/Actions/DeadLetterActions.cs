@@ -10,7 +10,7 @@ internal abstract class DeadLetterAction(DeadLetters letters) : OperatorAction
 {
     protected DeadLetters Letters => letters;
 
-    public sealed override async Task<TargetPreview> LookAsync(
+    public sealed override async Task<TargetPreview> PreviewAsync(
         OperationTarget target,
         OperationRequest request,
         Viewer viewer,

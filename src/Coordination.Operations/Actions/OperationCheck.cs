@@ -5,11 +5,11 @@ namespace Coordination.Operations;
 /// <summary>What can be said of a request without looking at anything else.</summary>
 internal static class OperationCheck
 {
-    public const int MostTargets = 10_000;
-    public const int MostReason = 500;
-    public const int MostName = 200;
-    public const int MostQuery = 2_000;
-    public const int MostBody = 256 * 1024;
+    public const int MaxTargets = 10_000;
+    public const int MaxReason = 500;
+    public const int MaxName = 200;
+    public const int MaxQuery = 2_000;
+    public const int MaxBody = 256 * 1024;
 
     /// <param name="request">What is asked.</param>
     /// <param name="asksReason">Whether a reason is needed at all; whoever types commands has always been free to give none.</param>
@@ -79,10 +79,8 @@ internal static class OperationCheck
         {
             if (select.AsOf is { Year: < 2000 or > 2200 })
                 yield return Fault("select.asOf", "asOf must be the value that a dry run returned.");
-            if (
-                new[] { select.Query, select.Group, select.Reason, select.Type, select.Budget }.Any(text => text is { Length: > MostQuery })
-            )
-                yield return Fault("select", $"A filter can have at most {MostQuery} characters.");
+            if (new[] { select.Query, select.Group, select.Reason, select.Type, select.Budget }.Any(text => text is { Length: > MaxQuery }))
+                yield return Fault("select", $"A filter can have at most {MaxQuery} characters.");
             if (!kind.ForMany)
                 yield return Fault("select", $"{kind.Name} takes exactly one target.");
             else if (kind.Name == AuditKind.TimerCancel)
@@ -111,9 +109,9 @@ internal static class OperationCheck
         }
         if (targets.Count > 1 && !kind.ForMany)
             yield return Fault("targets", $"{kind.Name} takes exactly one target.");
-        if (targets.Count > MostTargets)
-            yield return Fault("targets", $"There are {targets.Count} targets, but at most {MostTargets} are allowed. Use select.");
-        for (var i = 0; i < Math.Min(targets.Count, MostTargets); i++)
+        if (targets.Count > MaxTargets)
+            yield return Fault("targets", $"There are {targets.Count} targets, but at most {MaxTargets} are allowed. Use select.");
+        for (var i = 0; i < Math.Min(targets.Count, MaxTargets); i++)
         {
             var given = Members(targets[i]);
             if (kind.Name == AuditKind.RunErase && given is ["ballot"])
@@ -146,8 +144,8 @@ internal static class OperationCheck
             }
         )
         {
-            if (text is { Length: > MostName })
-                return $"The target's {name} has {text.Length} characters, but at most {MostName} are allowed.";
+            if (text is { Length: > MaxName })
+                return $"The target's {name} has {text.Length} characters, but at most {MaxName} are allowed.";
             if (text is not null && string.IsNullOrWhiteSpace(text))
                 return $"The target's {name} is empty.";
         }
@@ -170,8 +168,8 @@ internal static class OperationCheck
             && (kind.NeedsReason || request.Select is not null || request.Targets is { Count: > 1 })
         )
             yield return Fault("reason", "A reason is required. It is recorded in the audit log.");
-        if (reason is { Length: > MostReason })
-            yield return Fault("reason", $"The reason has {reason.Length} characters, but at most {MostReason} are allowed.");
+        if (reason is { Length: > MaxReason })
+            yield return Fault("reason", $"The reason has {reason.Length} characters, but at most {MaxReason} are allowed.");
         if (reason is not null && reason.Any(c => char.IsControl(c) && c is not ('\n' or '\t')))
             yield return Fault("reason", "The reason has a control character.");
     }
@@ -218,8 +216,8 @@ internal static class OperationCheck
             case AuditKind.DeadLetterEdit when given.Body is null:
                 yield return Fault("parameters.body", "dead-letter.edit needs the new body.");
                 break;
-            case AuditKind.DeadLetterEdit when given.Body.Length > MostBody:
-                yield return Fault("parameters.body", $"The body has {given.Body.Length} characters; the limit is {MostBody}.");
+            case AuditKind.DeadLetterEdit when given.Body.Length > MaxBody:
+                yield return Fault("parameters.body", $"The body has {given.Body.Length} characters; the limit is {MaxBody}.");
                 break;
             case AuditKind.BudgetRaise when AmountFault(given.Usd, given.Tokens) is { } fault:
                 yield return fault;

@@ -8,8 +8,8 @@ internal sealed class OperationItems(IUnitOfWorkFactory units, OperationStore st
     : IDisposable
 {
     /// <summary>Of the connections that running work uses operations take so many at most, however many are under way.</summary>
-    private const int MostAtOnce = 4;
-    private readonly SemaphoreSlim places = new(MostAtOnce);
+    private const int MaxAtOnce = 4;
+    private readonly SemaphoreSlim places = new(MaxAtOnce);
     private readonly Dictionary<string, OperatorAction> actions = actions.ToDictionary(action => action.Kind, StringComparer.Ordinal);
 
     /// <summary>Does one target of an operation on many.</summary>
@@ -39,7 +39,7 @@ internal sealed class OperationItems(IUnitOfWorkFactory units, OperationStore st
         var look = new TargetPreview(CommandLines.Name(item.Target), null, "");
         try
         {
-            look = await action.LookAsync(item.Target, request, viewer, cancellationToken);
+            look = await action.PreviewAsync(item.Target, request, viewer, cancellationToken);
             if (look.Refusal is { } refusal)
                 return await SettleAsync(
                     (operation.Id, owner),

@@ -22,7 +22,7 @@ internal sealed partial class OperationRunner(
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     /// <summary>Operations of this process at the same time; most of them wait for their rate.</summary>
-    private const int MostAtOnce = 1_000;
+    private const int MaxAtOnce = 1_000;
     private const int Batch = 50;
     private readonly string me = $"{Environment.MachineName}-{Environment.ProcessId}-{Guid.NewGuid():N}";
     private readonly ConcurrentDictionary<Guid, Task> mine = new();
@@ -105,7 +105,7 @@ internal sealed partial class OperationRunner(
                     // A command that was interrupted: whoever started it may have meant to stop it. A confirmed erasure must finish.
                     if (operation.Via == "cli" && operation.Kind != AuditKind.RunErase)
                         await units.ExecuteAsync(store.SetStatus(operation.Id, "suspended", "running"), stoppingToken);
-                    else if (mine.Count < MostAtOnce && !mine.ContainsKey(operation.Id))
+                    else if (mine.Count < MaxAtOnce && !mine.ContainsKey(operation.Id))
                         Carry(operation.Id, stoppingToken);
                 }
             }

@@ -20,8 +20,8 @@ internal sealed class OperationService(
 ) : IDisposable
 {
     /// <summary>Of the connections that running work uses people take so many at most.</summary>
-    private const int MostAtOnce = 4;
-    private readonly SemaphoreSlim places = new(MostAtOnce);
+    private const int MaxAtOnce = 4;
+    private readonly SemaphoreSlim places = new(MaxAtOnce);
     private const int Sample = 20;
     private const int ShownItems = 200;
     private readonly Dictionary<string, OperatorAction> actions = actions.ToDictionary(action => action.Kind, StringComparer.Ordinal);
@@ -168,7 +168,7 @@ internal sealed class OperationService(
     )
     {
         var action = actions[request.Kind];
-        var look = await action.LookAsync(target, request, viewer, cancellationToken);
+        var look = await action.PreviewAsync(target, request, viewer, cancellationToken);
         if (look.Refusal is null && look.Problems.Count > 0)
             throw Refusal.BadRequest(
                 request.Kind == AuditKind.DeadLetterEdit
@@ -326,7 +326,7 @@ internal sealed class OperationService(
         var looks = new List<TargetPreview>();
         foreach (var target in targets.Take(Sample))
         {
-            var look = await actions[request.Kind].LookAsync(target, request, viewer, cancellationToken);
+            var look = await actions[request.Kind].PreviewAsync(target, request, viewer, cancellationToken);
             // The difference shows the body as it was.
             if (look.Diff is not null)
             {

@@ -9,7 +9,7 @@ internal abstract class OperatorAction
     public abstract string Kind { get; }
 
     /// <summary>What the target is and what would be done. Reads only.</summary>
-    public abstract Task<TargetPreview> LookAsync(
+    public abstract Task<TargetPreview> PreviewAsync(
         OperationTarget target,
         OperationRequest request,
         Viewer viewer,

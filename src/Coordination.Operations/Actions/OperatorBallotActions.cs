@@ -12,7 +12,7 @@ internal abstract class OperatorBallotAction(BallotClient ballots, AnswerClaims 
 {
     protected BallotClient Ballots => ballots;
 
-    public sealed override async Task<TargetPreview> LookAsync(
+    public sealed override async Task<TargetPreview> PreviewAsync(
         OperationTarget target,
         OperationRequest request,
         Viewer viewer,
@@ -49,7 +49,7 @@ internal abstract class OperatorBallotAction(BallotClient ballots, AnswerClaims 
             return ValueTask.FromResult(look.Will);
         if (Subject(ballot, viewer) is { } subject)
             claims.Take(work, subject, viewer);
-        ballots.Say(work, Message(ballot, request, viewer), ballot.Tenant);
+        ballots.Send(work, Message(ballot, request, viewer), ballot.Tenant);
         return ValueTask.FromResult(look.Will);
     }
 

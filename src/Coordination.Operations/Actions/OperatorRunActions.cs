@@ -37,7 +37,7 @@ internal sealed class CancelRunAction(Reads reads, RunClient runs) : OperatorAct
 {
     public override string Kind => AuditKind.RunCancel;
 
-    public override async Task<TargetPreview> LookAsync(
+    public override async Task<TargetPreview> PreviewAsync(
         OperationTarget target,
         OperationRequest request,
         Viewer viewer,
@@ -81,7 +81,7 @@ internal sealed class CompensateRunAction(Reads reads, RunClient runs) : Operato
 {
     public override string Kind => AuditKind.RunUndo;
 
-    public override async Task<TargetPreview> LookAsync(
+    public override async Task<TargetPreview> PreviewAsync(
         OperationTarget target,
         OperationRequest request,
         Viewer viewer,
@@ -92,7 +92,7 @@ internal sealed class CompensateRunAction(Reads reads, RunClient runs) : Operato
             return TargetRun.None(target.Run.Value);
         var id = run.RunId;
         if (request.Parameters.ByHand is { } step)
-            return await LookByHandAsync(run, step, cancellationToken);
+            return await PreviewByHandAsync(run, step, cancellationToken);
         return new TargetPreview($"{run.Name} {id}", $"/runs/{id}", "compensate its uncompensated steps")
         {
             RunId = id,
@@ -129,7 +129,7 @@ internal sealed class CompensateRunAction(Reads reads, RunClient runs) : Operato
         return ValueTask.FromResult("compensation requested");
     }
 
-    private async Task<TargetPreview> LookByHandAsync(TargetRun run, string step, CancellationToken cancellationToken)
+    private async Task<TargetPreview> PreviewByHandAsync(TargetRun run, string step, CancellationToken cancellationToken)
     {
         var id = run.RunId;
         var executed = await reads.QueryAsync(
@@ -158,7 +158,7 @@ internal sealed class AnswerRunAction(Reads reads, RunClient runs, AnswerClaims 
 {
     public override string Kind => AuditKind.RunAnswer;
 
-    public override async Task<TargetPreview> LookAsync(
+    public override async Task<TargetPreview> PreviewAsync(
         OperationTarget target,
         OperationRequest request,
         Viewer viewer,

@@ -18,7 +18,7 @@ internal sealed record TargetTimer(Guid Token, DateTimeOffset DueAt, string Mess
 /// <summary>The base of the actions on timers.</summary>
 internal abstract class OperatorTimerAction(Reads reads) : OperatorAction
 {
-    public sealed override async Task<TargetPreview> LookAsync(
+    public sealed override async Task<TargetPreview> PreviewAsync(
         OperationTarget target,
         OperationRequest request,
         Viewer viewer,

@@ -8,7 +8,7 @@ internal sealed class RaiseBudgetAction(BudgetClient budgets) : OperatorAction
 {
     public override string Kind => AuditKind.BudgetRaise;
 
-    public override async Task<TargetPreview> LookAsync(
+    public override async Task<TargetPreview> PreviewAsync(
         OperationTarget target,
         OperationRequest request,
         Viewer viewer,

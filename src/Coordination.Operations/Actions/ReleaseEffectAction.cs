@@ -7,7 +7,7 @@ internal sealed class ReleaseEffectAction(Reads reads) : OperatorAction
 {
     public override string Kind => AuditKind.EffectRelease;
 
-    public override async Task<TargetPreview> LookAsync(
+    public override async Task<TargetPreview> PreviewAsync(
         OperationTarget target,
         OperationRequest request,
         Viewer viewer,

@@ -9,7 +9,7 @@ internal sealed class ResolveEffectAction(Reads reads, RunClient runs, EffectCli
 {
     public override string Kind => AuditKind.EffectResolve;
 
-    public override async Task<TargetPreview> LookAsync(
+    public override async Task<TargetPreview> PreviewAsync(
         OperationTarget target,
         OperationRequest request,
         Viewer viewer,

@@ -18,7 +18,7 @@ internal sealed class RunAgainAction(Reads reads, RunClient runs) : OperatorActi
     public static Guid? Begun(string? detail) =>
         detail?.StartsWith(As, StringComparison.Ordinal) is true && Guid.TryParse(detail[As.Length..], out var id) ? id : null;
 
-    public override async Task<TargetPreview> LookAsync(
+    public override async Task<TargetPreview> PreviewAsync(
         OperationTarget target,
         OperationRequest request,
         Viewer viewer,
@@ -34,7 +34,7 @@ internal sealed class RunAgainAction(Reads reads, RunClient runs) : OperatorActi
             return new TargetPreview($"{run.Name} {id}", $"/runs/{id}", "") { RunId = id, Refusal = ConversationRules.NoRerun(id) };
         if (request.Parameters.FromStep is { } step)
         {
-            return await fromStep.LookAsync(run, request.Parameters, viewer, cancellationToken) with
+            return await fromStep.PreviewAsync(run, request.Parameters, viewer, cancellationToken) with
             {
                 Before = Json(new { status = run.Status }),
                 After = Json(

@@ -22,7 +22,12 @@ internal sealed class RunFromStep(Reads reads) : RerunReads
         }
     }
 
-    public async Task<TargetPreview> LookAsync(TargetRun run, OperationParameters given, Viewer viewer, CancellationToken cancellationToken)
+    public async Task<TargetPreview> PreviewAsync(
+        TargetRun run,
+        OperationParameters given,
+        Viewer viewer,
+        CancellationToken cancellationToken
+    )
     {
         var id = run.RunId;
         var request = LightRerun.Of(id, given.FromStep!, given.Outputs, given.Force is true, viewer.Name);

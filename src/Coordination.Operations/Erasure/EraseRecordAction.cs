@@ -13,7 +13,7 @@ internal sealed class EraseRecordAction(IUnitOfWorkFactory units) : OperatorActi
         return (await SubjectKey.ReadAsync(units, cancellationToken)).Conceal(request, [name, .. name.Split('/').Skip(1)]);
     }
 
-    public override async Task<TargetPreview> LookAsync(
+    public override async Task<TargetPreview> PreviewAsync(
         OperationTarget target,
         OperationRequest request,
         Viewer viewer,

@@ -11,7 +11,7 @@ internal sealed class EraseRunAction(IUnitOfWorkFactory units, AuditTrail audit)
     public const string FaultsFound = "Verification failed before the erasure:";
 
     /// <summary>Bounds the time of a dry run over HTTP.</summary>
-    private const int MostPreviewed = 200;
+    private const int MaxPreviewed = 200;
     public override string Kind => AuditKind.RunErase;
 
     public override async Task<OperationRequest> ConcealAsync(OperationRequest request, CancellationToken cancellationToken)
@@ -64,11 +64,11 @@ internal sealed class EraseRunAction(IUnitOfWorkFactory units, AuditTrail audit)
         CancellationToken cancellationToken
     )
     {
-        var trees = await ErasureSurvey.ReadAsync(units, targets.Take(MostPreviewed), request.Parameters, cancellationToken);
+        var trees = await ErasureSurvey.ReadAsync(units, targets.Take(MaxPreviewed), request.Parameters, cancellationToken);
         var sum = ErasureSurvey.Sum(trees, request.Parameters);
         List<string> warnings = [];
-        if (targets.Count > MostPreviewed)
-            warnings.Add($"This preview covers the first {MostPreviewed} of {targets.Count} targets. All of them will be erased.");
+        if (targets.Count > MaxPreviewed)
+            warnings.Add($"This preview covers the first {MaxPreviewed} of {targets.Count} targets. All of them will be erased.");
         if (targets.Count > 1)
             warnings.Add($"Erases {sum.Counts}.");
         if (sum.KeptDetachedRuns.Count > 0)
@@ -77,7 +77,7 @@ internal sealed class EraseRunAction(IUnitOfWorkFactory units, AuditTrail audit)
             warnings.Add($"Shared records keep their values unless you include them: {Some(sum.KeptRecords)}.");
         var looks = trees
             .OrderBy(one => one.Refusal is null)
-            .Select(one => Look(one.Target) with { Refusal = one.Refusal, Will = Describe("Erases", one, request.Parameters) });
+            .Select(one => PreviewOf(one.Target) with { Refusal = one.Refusal, Will = Describe("Erases", one, request.Parameters) });
         return ([.. looks], warnings);
     }
 
@@ -95,13 +95,13 @@ internal sealed class EraseRunAction(IUnitOfWorkFactory units, AuditTrail audit)
         );
     }
 
-    public override async Task<TargetPreview> LookAsync(
+    public override async Task<TargetPreview> PreviewAsync(
         OperationTarget target,
         OperationRequest request,
         Viewer viewer,
         CancellationToken cancellationToken
     ) =>
-        Look(target) with
+        PreviewOf(target) with
         {
             Refusal = (
                 await EraserOf(request).InspectAsync(ErasureSurvey.IdOf(target), request.Parameters.Detached is true, cancellationToken)
@@ -133,7 +133,7 @@ internal sealed class EraseRunAction(IUnitOfWorkFactory units, AuditTrail audit)
 
     private Eraser EraserOf(OperationRequest request) => new(units, request.Parameters.Force is true);
 
-    private static TargetPreview Look(OperationTarget target) =>
+    private static TargetPreview PreviewOf(OperationTarget target) =>
         new(CommandLines.Name(target), target.Run is { } run ? $"/runs/{run}" : $"/consensus/{target.Ballot}", "") { RunId = target.Run };
 
     private static string Describe(string verb, SurveyedTree tree, OperationParameters parameters)

@@ -71,7 +71,7 @@ public sealed class ErasureClient
             var given = options ?? new();
             var plan = await prepare(given);
             var viewer = new Viewer(
-                Text.Bounded(given.By ?? ThisProgram, OperationCheck.MostName),
+                Text.Bounded(given.By ?? ThisProgram, OperationCheck.MaxName),
                 new HashSet<MonitorRole> { MonitorRole.Operator },
                 "api"
             );

@@ -35,7 +35,7 @@ internal sealed partial class BrokerQueues(Reads reads, IServiceProvider service
     public IReadOnlyList<QueueFlow> Known => state.Queues ?? [];
 
     /// <summary>Returns the queues, or why there are none. Only the first call waits, briefly.</summary>
-    public async Task<(IReadOnlyList<QueueFlow>? Queues, string? Note)> LookAsync(CancellationToken cancellationToken)
+    public async Task<(IReadOnlyList<QueueFlow>? Queues, string? Note)> PollAsync(CancellationToken cancellationToken)
     {
         if (Settings() is not { } settings)
             return (null, "No broker is configured in this process, so there are no queue statistics.");

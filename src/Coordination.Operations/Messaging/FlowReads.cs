@@ -7,7 +7,7 @@ internal sealed class FlowReads(OutboxReads outbox, BrokerQueues broker, HostRea
 {
     public async Task<FlowView> GetAsync(CancellationToken cancellationToken)
     {
-        var asking = broker.LookAsync(cancellationToken);
+        var asking = broker.PollAsync(cancellationToken);
         var reading = await outbox.GetAsync(cancellationToken);
         var (queues, note) = await asking;
         var presence = await hosts.GetAsync(cancellationToken);

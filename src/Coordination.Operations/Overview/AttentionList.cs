@@ -57,7 +57,7 @@ internal sealed record VersionWait(string AgentType, string? Contract, string Ne
 internal static class AttentionList
 {
     /// <summary>Lines of one kind; what is beyond them becomes one line, so that every kind is seen at once.</summary>
-    public const int MostOfOneKind = 4;
+    public const int MaxOfOneKind = 4;
 
     // Workers that fit take such a step within seconds, unless they are busy.
     private static readonly TimeSpan TakenWithin = TimeSpan.FromMinutes(1);
@@ -87,8 +87,8 @@ internal static class AttentionList
                 // Hosts store the workers' heartbeats, so without a host nothing is known about workers.
                 .. now.HostsDownSince is { } since ? [NoHost(since)] : Workers(now),
                 .. now.Unknown.Where(one => !now.Agents.Any(type => type.AgentType == one.AgentType)).Select(Unknown),
-                .. now.Deaf.Take(MostOfOneKind).Select(Deaf),
-                .. now.Refusals.Take(MostOfOneKind).Select(refused => refused.Item()),
+                .. now.Deaf.Take(MaxOfOneKind).Select(Deaf),
+                .. now.Refusals.Take(MaxOfOneKind).Select(refused => refused.Item()),
                 .. Late(now),
                 .. VacuumAttention.Of(now.Blocker),
                 .. Failed(now),
@@ -134,10 +134,10 @@ internal static class AttentionList
 
     private static List<Attention> Some(List<Attention> all, string more, string one, string many, string topic = "more")
     {
-        var shown = all.Take(MostOfOneKind).ToList();
-        if (all.Count > MostOfOneKind)
+        var shown = all.Take(MaxOfOneKind).ToList();
+        if (all.Count > MaxOfOneKind)
         {
-            var rest = all.Skip(MostOfOneKind).ToList();
+            var rest = all.Skip(MaxOfOneKind).ToList();
             var count = rest.Sum(item => item.Count);
             shown.Add(
                 rest[0] with
@@ -271,7 +271,7 @@ internal static class AttentionList
 
     private static IEnumerable<Attention> Letters(Situation now)
     {
-        foreach (var group in now.Letters.Rows.Where(group => group.Growing).Take(MostOfOneKind))
+        foreach (var group in now.Letters.Rows.Where(group => group.Growing).Take(MaxOfOneKind))
             yield return new Attention(
                 AttentionKind.DeadLetters,
                 "bad",

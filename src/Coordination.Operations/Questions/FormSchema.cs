@@ -5,7 +5,7 @@ namespace Coordination.Operations;
 /// <summary>JSON Schema that the page makes a form of. An agent's schema may be anything: what is no Unicode, very long or very deep is left out.</summary>
 internal static class FormSchema
 {
-    private const int MostCharacters = 20_000;
+    private const int MaxCharacters = 20_000;
     private const int Deepest = 20;
 
     /// <summary>Null: there is none, and the answer is written by hand.</summary>
@@ -14,9 +14,7 @@ internal static class FormSchema
         try
         {
             return
-                schema is { ValueKind: JsonValueKind.Object } known
-                && known.GetRawText().Length <= MostCharacters
-                && IsPlain(known, Deepest)
+                schema is { ValueKind: JsonValueKind.Object } known && known.GetRawText().Length <= MaxCharacters && IsPlain(known, Deepest)
                 ? known
                 : null;
         }

@@ -61,7 +61,7 @@ internal sealed class LostRefusals(IUnitOfWorkFactory units)
             ct
         );
         var lost = (file.Decisions ?? []).Except(await DecisionsAsync((file.Since ?? DateTimeOffset.UnixEpoch).ToUniversalTime(), ct));
-        return [.. lost.Where(decision => decision.StepId is null ? open.Contains(decision.Id) : rules.MayGoOn(decision.Id))];
+        return [.. lost.Where(decision => decision.StepId is null ? open.Contains(decision.Id) : rules.MayContinue(decision.Id))];
     }
 
     private Task<IReadOnlyList<SavedStep>> StepsAsync(string[] events, CancellationToken ct) =>

@@ -30,7 +30,7 @@ internal sealed class RepeatRules(
     }
 
     /// <summary>Whether the run continues, or would start again if it or a run above it is resubmitted.</summary>
-    public bool MayGoOn(Guid run) =>
+    public bool MayContinue(Guid run) =>
         !cancelled.Contains(run) && OwnerOf(run) is var owner && !cancelled.Contains(owner) && isRunning.GetValueOrDefault(owner, true);
 
     public LostRun Judge(SavedRun run) =>

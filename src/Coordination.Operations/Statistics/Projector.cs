@@ -89,7 +89,7 @@ internal sealed partial class Projector(
             if (time.GetElapsedTime(stuckAt) >= StuckEvery)
             {
                 stuckAt = time.GetTimestamp();
-                await watch.LookAsync(cancellationToken);
+                await watch.PollAsync(cancellationToken);
             }
             if (time.GetElapsedTime(sweepAt) >= SweepEvery)
             {

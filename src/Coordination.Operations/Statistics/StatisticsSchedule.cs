@@ -12,7 +12,7 @@ internal sealed partial class StatisticsSchedule(
 )
 {
     private static readonly TimeSpan CountEvery = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan ForgetEvery = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan AfterFault = TimeSpan.FromMinutes(1);
 
@@ -35,7 +35,7 @@ internal sealed partial class StatisticsSchedule(
                 await feed.OpenAsync(cancellationToken);
             isOpen = true;
             pause = await feed.FollowAsync(cancellationToken) ? TimeSpan.Zero : CountEvery;
-            if (time.GetElapsedTime(lookedAt) >= LookEvery)
+            if (time.GetElapsedTime(lookedAt) >= PollInterval)
             {
                 lookedAt = time.GetTimestamp();
                 // The next reading knows what waits in the broker.

@@ -10,7 +10,7 @@ internal sealed class StatisticsTotals
     public const string Runs = "";
 
     /// <summary>Causes that one point tells apart; agents make up their own.</summary>
-    public const int MostCauses = 20;
+    public const int MaxCauses = 20;
 
     /// <summary>What further causes are counted as.</summary>
     public const string OtherCauses = "OTHER";
@@ -47,7 +47,7 @@ internal sealed class StatisticsTotals
     public void Fails(string? reason, long times = 1)
     {
         var cause = reason is null ? OtherCauses : reason[..Math.Min(reason.Length, LongestCause)];
-        Count(Failed, Failed.Count < MostCauses || Failed.ContainsKey(cause) ? cause : OtherCauses, times);
+        Count(Failed, Failed.Count < MaxCauses || Failed.ContainsKey(cause) ? cause : OtherCauses, times);
     }
 
     public static void Count<T>(Dictionary<T, long> counts, T what, long times = 1)

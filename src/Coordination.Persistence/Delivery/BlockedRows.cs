@@ -15,8 +15,8 @@ internal sealed class BlockedRows(
     Action<long> leaveBehind
 )
 {
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(25);
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(250);
     private readonly Channel<Blocked> arrived = Channel.CreateBounded<Blocked>(10_000);
 
     /// <summary>Adds a blocked row. If the buffer is full, the row is left to the sweep immediately.</summary>
@@ -42,16 +42,16 @@ internal sealed class BlockedRows(
                     waiting.Add(row);
                 }
 
-                await LookAsync(waiting, cancellationToken).ConfigureAwait(false);
+                await PollAsync(waiting, cancellationToken).ConfigureAwait(false);
                 if (waiting.Count > 0)
                 {
-                    await Task.Delay(LookAgain, clock, cancellationToken).ConfigureAwait(false);
+                    await Task.Delay(PollInterval, clock, cancellationToken).ConfigureAwait(false);
                 }
             } while (waiting.Count > 0);
         }
     }
 
-    private async Task LookAsync(List<Blocked> waiting, CancellationToken cancellationToken)
+    private async Task PollAsync(List<Blocked> waiting, CancellationToken cancellationToken)
     {
         var (stuck, given) = (new HashSet<Guid>(), new HashSet<Guid>());
         var still = new List<Blocked>();
@@ -73,7 +73,7 @@ internal sealed class BlockedRows(
                     given.Add(group);
                 }
             }
-            else if (clock.GetElapsedTime(entry.Since) > Patience)
+            else if (clock.GetElapsedTime(entry.Since) > MaxWait)
             {
                 given.Add(group);
                 leaveBehind(entry.Row.Id);

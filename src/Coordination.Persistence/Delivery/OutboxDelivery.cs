@@ -14,7 +14,7 @@ internal sealed partial class OutboxDelivery
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(15);
 
     /// <summary>The retry interval while no host has used the broker yet.</summary>
-    private static readonly TimeSpan HostLook = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan HostPollInterval = TimeSpan.FromSeconds(3);
     private static readonly string[] MadeByHosts = [Wire.Address(Wire.RunsEndpoint), Wire.Address(Wire.RegistryEndpoint)];
     private readonly IOutboxStore store;
     private readonly IDeadLetters letters;
@@ -166,7 +166,7 @@ internal sealed partial class OutboxDelivery
         catch (LeftToHostException e)
         {
             LetGo(row.Id);
-            await BestEffort(() => store.PostponeAsync([row.Id], e.Message, HostLook, counts: false, CancellationToken.None))
+            await BestEffort(() => store.PostponeAsync([row.Id], e.Message, HostPollInterval, counts: false, CancellationToken.None))
                 .ConfigureAwait(false);
             return false;
         }
@@ -258,7 +258,7 @@ internal sealed partial class OutboxDelivery
     /// <summary>Postpones a message for a broker that no host has used yet. It waits for a host as it would for an unavailable broker.</summary>
     private async Task NoHostYet(OutboxRow row)
     {
-        if (breakers.Failed(row.Message.Destination, HostLook))
+        if (breakers.Failed(row.Message.Destination, HostPollInterval))
         {
             LogNoHostYet(row.Message.Destination);
         }
@@ -267,7 +267,7 @@ internal sealed partial class OutboxDelivery
                 store.PostponeAsync(
                     [row.Id],
                     "No host has used this broker yet: start one.",
-                    HostLook,
+                    HostPollInterval,
                     counts: false,
                     CancellationToken.None
                 )
@@ -386,14 +386,14 @@ internal sealed partial class OutboxDelivery
     /// <summary>Returns when the transport is connected.</summary>
     public async Task WaitForBrokerAsync(CancellationToken cancellationToken)
     {
-        while (!LookForBroker())
+        while (!CheckBroker())
         {
             await Task.Delay(TimeSpan.FromMilliseconds(250), clock, cancellationToken).ConfigureAwait(false);
         }
     }
 
     /// <summary>Checks whether the transport is connected. Once it is, new messages are again sent directly after their commit.</summary>
-    public bool LookForBroker() => !(brokerAway = !sender.IsReady);
+    public bool CheckBroker() => !(brokerAway = !sender.IsReady);
 
     /// <summary>Retries a database operation with backoff until it succeeds.</summary>
     public async Task<T> Persistently<T>(Func<Task<T>> action, CancellationToken cancellationToken)

@@ -24,10 +24,10 @@ internal sealed class OutboxSweep(
     private readonly List<Task> slow = [];
 
     /// <summary>The longest time for which an unresponsive destination delays the rest of the sweep, including timers.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(500);
 
     private static readonly TimeSpan FiguresInterval = TimeSpan.FromSeconds(5);
-    private const int MostSlow = 8;
+    private const int MaxSlow = 8;
 
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(50);
 
@@ -82,10 +82,10 @@ internal sealed class OutboxSweep(
             }
 
             var takesMore = BrokerTakesMore();
-            await SendHereAsync(takesMore ? Calm : LookAgain, cancellationToken).ConfigureAwait(false);
+            await SendHereAsync(takesMore ? Calm : PollInterval, cancellationToken).ConfigureAwait(false);
             if (!takesMore)
             {
-                await PauseAsync(LookAgain, cancellationToken).ConfigureAwait(false);
+                await PauseAsync(PollInterval, cancellationToken).ConfigureAwait(false);
                 continue;
             }
 
@@ -119,7 +119,7 @@ internal sealed class OutboxSweep(
     private bool BrokerTakesMore()
     {
         slow.RemoveAll(batch => batch.IsCompleted);
-        return delivery.LookForBroker() && slow.Count < MostSlow;
+        return delivery.CheckBroker() && slow.Count < MaxSlow;
     }
 
     /// <summary>
@@ -146,7 +146,7 @@ internal sealed class OutboxSweep(
     private long lookedHere;
     private TimeSpan rest;
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The interval of the poll for local rows while the broker is responding.</summary>
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(1);
@@ -210,7 +210,7 @@ internal sealed class OutboxSweep(
 
     private async Task<bool> EndsSoonAsync(Task sending)
     {
-        using var late = new CancellationTokenSource(Patience, clock);
+        using var late = new CancellationTokenSource(MaxWait, clock);
         await sending.WaitAsync(late.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return sending.IsCompleted;
     }

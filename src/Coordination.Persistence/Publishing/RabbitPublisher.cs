@@ -18,7 +18,7 @@ internal sealed class RabbitPublisher(string? user, TimeSpan publishTimeout, Tim
     public const byte Urgent = 5;
 
     /// <summary>More destinations than this share channels.</summary>
-    private const int MostLanes = 32;
+    private const int MaxLanes = 32;
 
     private readonly int silentSeconds = (int)Math.Max(10, 2 * publishTimeout.TotalSeconds);
     private readonly ConcurrentDictionary<Guid, bool> suspects = new();
@@ -40,7 +40,7 @@ internal sealed class RabbitPublisher(string? user, TimeSpan publishTimeout, Tim
     public async Task RunAsync(IConnection connection, CancellationToken lost)
     {
         // A lane uses a second channel during an exchange lookup. A ChannelMax of 0 means no limit.
-        var count = connection.ChannelMax == 0 ? MostLanes : Math.Clamp(connection.ChannelMax / 2, 1, MostLanes);
+        var count = connection.ChannelMax == 0 ? MaxLanes : Math.Clamp(connection.ChannelMax / 2, 1, MaxLanes);
         var lanes = new Lanes([.. Enumerable.Range(0, count).Select(_ => new PublishLane(connection, suspects, user, clock))]);
         connection.ConnectionBlockedAsync += (_, _) => lanes.Blocked(true);
         connection.ConnectionUnblockedAsync += (_, _) => lanes.Blocked(false);

@@ -117,10 +117,10 @@ internal sealed partial class RabbitLink(
     /// <summary>Bounds the wait for a close. The broker does not confirm closing a connection with a hung channel, and the client would wait 15 s.</summary>
     private sealed class Closing(IConnection connection, TimeProvider clock) : IAsyncDisposable
     {
-        private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+        private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
         public async ValueTask DisposeAsync() =>
-            await connection.DisposeAsync().AsTask().WaitAsync(Patience, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await connection.DisposeAsync().AsTask().WaitAsync(MaxWait, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     [LoggerMessage(3301, LogLevel.Warning, "The broker connection for {Purpose} to {Place} is lost; trying again ({Error})")]

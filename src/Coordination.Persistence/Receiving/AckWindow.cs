@@ -7,8 +7,8 @@ internal readonly record struct Ack(ulong Tag, bool AndAllBefore);
 /// Tracks the deliveries of one channel and batches their acknowledgements. One acknowledgement covers everything up to the first unfinished
 /// delivery. Finished deliveries behind a slow one are acknowledged individually before they exhaust the prefetch. Not thread safe.
 /// </summary>
-/// <param name="patience">How many finished deliveries may wait behind a slow one, at least 1. Half the prefetch count is a good value.</param>
-internal sealed class AckWindow(int patience)
+/// <param name="maxWait">How many finished deliveries may wait behind a slow one, at least 1. Half the prefetch count is a good value.</param>
+internal sealed class AckWindow(int maxWait)
 {
     private readonly Queue<Delivered> open = new();
     private readonly Dictionary<ulong, Delivered> byTag = [];
@@ -58,7 +58,7 @@ internal sealed class AckWindow(int patience)
             ready = null;
         }
 
-        if (doneBehind >= patience)
+        if (doneBehind >= maxWait)
         {
             foreach (var delivered in open.Where(delivered => delivered.State == State.Done))
             {

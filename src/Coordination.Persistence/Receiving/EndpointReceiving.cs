@@ -16,7 +16,7 @@ namespace Coordination.Persistence;
 internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool declares, Action tried, TimeProvider clock, ILogger logger)
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LongestKeptBack = TimeSpan.FromSeconds(2);
     private volatile RabbitIntake? intake;
     private volatile bool wasTried;
@@ -133,7 +133,7 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
                 return false;
             }
 
-            await Task.Delay(Look / 10, clock, lost).ConfigureAwait(false);
+            await Task.Delay(PollInterval / 10, clock, lost).ConfigureAwait(false);
         }
 
         return true;
@@ -168,7 +168,7 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
             }
 
             await taking.ResizeAsync(lost).ConfigureAwait(false);
-            await Task.Delay(Look, clock, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(PollInterval, clock, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return true;

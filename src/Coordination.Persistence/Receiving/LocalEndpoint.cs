@@ -11,7 +11,7 @@ namespace Coordination.Persistence;
 /// </summary>
 internal sealed partial class LocalEndpoint
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(20);
 
     private const int ConcurrentBatches = 4;
     private const int LargestBatch = 256;
@@ -56,7 +56,7 @@ internal sealed partial class LocalEndpoint
         this.units = units;
         this.clock = clock;
         this.logger = logger;
-        watch = Detached.Invoke(() => clock.CreateTimer(_ => LookAfter(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
+        watch = Detached.Invoke(() => clock.CreateTimer(_ => CheckForStall(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
         pipe = context.CreateReceivePipeDispatcher();
         batches = new Gatherer<Delivery>(ConcurrentBatches, LargestBatch, clock, RunBatchAsync);
     }
@@ -185,7 +185,7 @@ internal sealed partial class LocalEndpoint
     }
 
     /// <summary>Starts a new pump for the waiting messages if a handler is blocking the current pump's thread.</summary>
-    private void LookAfter()
+    private void CheckForStall()
     {
         lock (gate)
         {
@@ -196,11 +196,7 @@ internal sealed partial class LocalEndpoint
                 return;
             }
 
-            if (
-                waiting.Count + urgent.Count == 0
-                || started >= Concurrency
-                || clock.GetElapsedTime(Volatile.Read(ref lastStart)) < Patience
-            )
+            if (waiting.Count + urgent.Count == 0 || started >= Concurrency || clock.GetElapsedTime(Volatile.Read(ref lastStart)) < MaxWait)
             {
                 return;
             }
@@ -233,7 +229,7 @@ internal sealed partial class LocalEndpoint
             if (pumping && !watching)
             {
                 watching = true;
-                watch.Change(Patience, Patience);
+                watch.Change(MaxWait, MaxWait);
             }
 
             return taken;

@@ -17,7 +17,7 @@ internal static class LoopRules
     public const int HoldAt = 50;
 
     /// <summary>A run inherits at most this many budgets: the outermost ones, and the newest.</summary>
-    private const int MostBudgets = 8;
+    private const int MaxBudgets = 8;
 
     /// <summary>Counts consecutive submissions, each by another agent type than the one before, from runs that only paid for models.</summary>
     public static int StreakAfter(ChainOrigin origin) =>
@@ -25,11 +25,11 @@ internal static class LoopRules
 
     public static List<string> With(this List<string> budgets, string id) =>
         budgets.Contains(id) ? budgets
-        : budgets.Count < MostBudgets ? [.. budgets, id]
+        : budgets.Count < MaxBudgets ? [.. budgets, id]
         :
         [
             .. budgets.Where(
-                (one, i) => i < MostBudgets - 2 || one == BudgetRules.Compensation || one.StartsWith("loop:", StringComparison.Ordinal)
+                (one, i) => i < MaxBudgets - 2 || one == BudgetRules.Compensation || one.StartsWith("loop:", StringComparison.Ordinal)
             ),
             id,
         ];

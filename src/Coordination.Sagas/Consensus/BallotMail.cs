@@ -48,7 +48,7 @@ internal sealed class BallotMail(EnvelopeFactory envelopes)
                     break;
                 case BallotAction.Publish { Message: BallotDecided decided } when ballot.Opening.RunId is { } run:
                     work.Send(OfBallot(ContractOutgoing.Publish(Fitting(decided), Of(saga, cause)), saga, ordered: true));
-                    Tell(work, saga, ballot, run, cause);
+                    Notify(work, saga, ballot, run, cause);
                     break;
                 case BallotAction.Publish happened:
                     work.Send(OfBallot(ContractOutgoing.Publish(Fitting(happened.Message), Of(saga, cause)), saga, ordered: true));
@@ -58,7 +58,7 @@ internal sealed class BallotMail(EnvelopeFactory envelopes)
         Time(work, saga, before, decision, cause, now, pause);
     }
 
-    private void Tell(IUnitOfWork work, BallotSaga saga, BallotState ballot, Guid run, Envelope cause)
+    private void Notify(IUnitOfWork work, BallotSaga saga, BallotState ballot, Guid run, Envelope cause)
     {
         var failures = Safeguards.StandingFailures(ballot);
         var told = new RunBallotDecided
@@ -90,7 +90,7 @@ internal sealed class BallotMail(EnvelopeFactory envelopes)
         if (opening.RunId is { } run)
         {
             if (ballot.Status == BallotStatus.Decided)
-                Tell(work, saga, ballot, run, cause);
+                Notify(work, saga, ballot, run, cause);
             return;
         }
         work.Send(

@@ -8,7 +8,7 @@ namespace Coordination.Sagas.Consensus;
 internal static class BallotQuestion
 {
     // A message takes 256 KB; the arguments of a debate get what the rest leaves, less some room.
-    private const int MostBytes = 240 * 1024;
+    private const int MaxBytes = 240 * 1024;
 
     public static RequestVote Of(BallotState ballot, string voter, DateTimeOffset now)
     {
@@ -26,7 +26,7 @@ internal static class BallotQuestion
             Evidence = opening.Evidence.IsEmpty ? null : opening.Evidence,
             TimeoutMs = Math.Max(1, (long)((ballot.EndsAt ?? now) - now).TotalMilliseconds),
         };
-        var arguments = Arguments(ballot, MostBytes - Size(request));
+        var arguments = Arguments(ballot, MaxBytes - Size(request));
         return arguments.IsEmpty ? request : request with { Arguments = arguments };
     }
 
@@ -34,7 +34,7 @@ internal static class BallotQuestion
     public static int Size(RequestVote request) => ContractJson.Serialize(request).Length;
 
     /// <summary>Whether the question without a debate fits into a message.</summary>
-    public static bool Fits(RequestVote request) => Size(request) <= MostBytes;
+    public static bool Fits(RequestVote request) => Size(request) <= MaxBytes;
 
     // Sorted by what was said, so that their order does not tell who said it; whole where there is room, else without evidence, else only the choice.
     private static ImmutableArray<BallotArgument> Arguments(BallotState ballot, int room)

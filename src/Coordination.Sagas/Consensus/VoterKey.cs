@@ -8,7 +8,7 @@ namespace Coordination.Sagas.Consensus;
 internal sealed class VoterKey
 {
     private const string P256 = "1.2.840.10045.3.1.7";
-    private const int MostKept = 1_000;
+    private const int MaxKept = 1_000;
     private static readonly ConcurrentDictionary<string, VoterKey> Kept = new(StringComparer.Ordinal);
     private readonly Lock gate = new();
     private readonly ECDsa key;
@@ -21,7 +21,7 @@ internal sealed class VoterKey
         if (Kept.TryGetValue(pem, out var known))
             return known;
         // They may be in use: the garbage collector frees them.
-        if (Kept.Count >= MostKept)
+        if (Kept.Count >= MaxKept)
             Kept.Clear();
         return Read(pem) is { } read ? Kept.GetOrAdd(pem, new VoterKey(read)) : null;
     }

@@ -10,7 +10,7 @@ internal readonly record struct ContractKey(string AgentType, string Contract);
 internal static class ContractStore
 {
     /// <summary>How many schemas of a contract are kept, besides the one that was accepted last.</summary>
-    private const int MostSchemas = 10;
+    private const int MaxSchemas = 10;
 
     /// <summary>A schema belongs to a live worker for this long after its last announcement.</summary>
     public static readonly TimeSpan LiveFor = TimeSpan.FromSeconds(90);
@@ -57,7 +57,7 @@ internal static class ContractStore
         work.Execute(
             $"""
             DELETE FROM {schemas} AND hash <> ({lastAccepted}) AND hash <> {hash}
-              AND hash NOT IN (SELECT hash FROM {schemas} ORDER BY last_seen_at DESC, hash LIMIT {MostSchemas:literal})
+              AND hash NOT IN (SELECT hash FROM {schemas} ORDER BY last_seen_at DESC, hash LIMIT {MaxSchemas:literal})
             """
         );
         return pair.ChangesSince(earlier);

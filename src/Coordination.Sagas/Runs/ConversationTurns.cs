@@ -215,7 +215,7 @@ internal static class ConversationTurns
                 $"UPDATE coordination.conversation SET history_bytes = history_bytes + octet_length({acts}) WHERE id = {turn.ConversationId}"
             );
         if (!turn.IsAdmitted && end.Status is TurnStatus.Cancelled or TurnStatus.Expired)
-            TellWaiters(work, turn, end.Status);
+            NotifyWaiters(work, turn, end.Status);
         if (!turn.IsCurrent)
             return null;
         if (turn.LateNotes is { } notes)
@@ -248,7 +248,7 @@ internal static class ConversationTurns
             is [_];
 
     /// <summary>Stores a rejection in place of the run, from which its waiting callers learn how the turn has ended.</summary>
-    private static void TellWaiters(IUnitOfWork work, OpenTurn turn, TurnStatus status)
+    private static void NotifyWaiters(IUnitOfWork work, OpenTurn turn, TurnStatus status)
     {
         var problem = new Problem
         {

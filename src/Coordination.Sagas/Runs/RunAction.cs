@@ -40,7 +40,7 @@ public abstract record RunAction
     /// <summary>Store a command that was already sent, <see cref="Dispatch"/> or <see cref="Compensate"/>, as an open claim for any worker of its type.</summary>
     internal sealed record Leave(RunAction Command) : RunAction;
 
-    /// <summary>Tell the workers of an agent type to stop an attempt.</summary>
+    /// <summary>Notify the workers of an agent type to stop an attempt.</summary>
     public sealed record CancelStep(string StepId, int Attempt, string AgentType, bool Force) : RunAction;
 
     /// <summary>Cancel the unfinished child runs.</summary>

@@ -11,7 +11,7 @@ namespace Coordination.Sagas.Runs;
 /// </summary>
 internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWindow window, DatabaseClock clock)
 {
-    private static readonly TimeSpan MostEarly = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxEarly = TimeSpan.FromSeconds(2);
 
     /// <summary>Loads what a fired timer needs: the attempt's state or, if it fired early, whether the real timer is still pending.</summary>
     public async ValueTask<RunContext> OnTimerAsync(
@@ -30,9 +30,9 @@ internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWind
         if (!RunTimers.Of(run).TryGetValue(timer, out var at))
             return known;
         // An operator can fire a timer early, which removes it from the pending ones.
-        if (at > known.Now + MostEarly && await store.IsPendingAsync(work, timer.Token(run.RunId), cancellationToken))
+        if (at > known.Now + MaxEarly && await store.IsPendingAsync(work, timer.Token(run.RunId), cancellationToken))
             return known with { IsNotDue = true };
-        if (kind == RunTimerKind.Hold && at <= known.Now + MostEarly)
+        if (kind == RunTimerKind.Hold && at <= known.Now + MaxEarly)
         {
             var hold = due.StepId is { } holder ? run[holder].Locks! : run.Locks!.Hold!;
             return known with { HoldLimit = await HoldLimits.CheckAsync(work, tenant, hold, known, cancellationToken) };

@@ -65,7 +65,7 @@ internal sealed partial class RunDecider
         var step = At(id);
         if (BallotOf(step) is { } ballot)
             actions.Add(new RunAction.OpenBallot(ballot));
-        LookAgain(step, Earlier(context.Now + context.Limits.LookAgain, run.DeadlineAt));
+        SchedulePoll(step, Earlier(context.Now + context.Limits.PollInterval, run.DeadlineAt));
     }
 
     private bool IsHashOfBallot(string? hash, StepState step) =>
@@ -189,7 +189,7 @@ internal sealed partial class RunDecider
     }
 
     // A message may have 256 KB, and the ballot's requests to its voters are slightly larger than its opening request.
-    private const int MostBallotBytes = 220 * 1024;
+    private const int MaxBallotBytes = 220 * 1024;
 
     private void OpenBallot(string id, OpenBallot ballot)
     {
@@ -198,7 +198,7 @@ internal sealed partial class RunDecider
         var ballotId = new Guid(SHA256.HashData(Encoding.UTF8.GetBytes($"{run.RunId:N}/{id}/ballot/{ballots}")).AsSpan(0, 16));
         var message = OfStep(ballot, id, ballotId);
         // Voters receive only the message, so they cannot resolve body references.
-        if (ContractJson.Serialize(message).Length > MostBallotBytes || BodyReference.IsIn(message.Subject))
+        if (ContractJson.Serialize(message).Length > MaxBallotBytes || BodyReference.IsIn(message.Subject))
         {
             Fail(
                 id,
@@ -219,7 +219,7 @@ internal sealed partial class RunDecider
                     BallotHash = OpeningCheck.HashOf(message),
                     StartedAt = s.StartedAt ?? context.Now,
                     WaitEndsAt = run.DeadlineAt,
-                    LookAt = Earlier(context.Now + context.Limits.LookAgain, run.DeadlineAt),
+                    LookAt = Earlier(context.Now + context.Limits.PollInterval, run.DeadlineAt),
                 }
         );
         actions.Add(new RunAction.OpenBallot(message));

@@ -120,7 +120,7 @@ internal sealed partial class RunDecider
                 LookAt =
                     !waits ? null
                     : ending.LookAt > context.Now ? ending.LookAt
-                    : context.Now + context.Limits.LookAgain,
+                    : context.Now + context.Limits.PollInterval,
             },
         };
     }

@@ -73,7 +73,7 @@ internal sealed partial class RunDecider
                 : IsReadyForCleanUp(step) ? (fired?.Kind == RunTimerKind.Called ? null : cleanUp.PollAt)
                 : cleanUp.NotBefore > context.Now ? cleanUp.NotBefore
                 : cleanUp.PollAt > context.Now ? cleanUp.PollAt
-                : context.Now + context.Limits.LookAgain;
+                : context.Now + context.Limits.PollInterval;
             Update(step.Id, s => s with { CleanUp = cleanUp with { PollAt = pollAt } });
         }
     }

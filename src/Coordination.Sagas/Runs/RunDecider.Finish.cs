@@ -64,11 +64,11 @@ internal sealed partial class RunDecider
 
     private List<string>? Lacking()
     {
-        List<string> lacking = [.. run.Steps.SelectMany(s => (s.Missing ?? []).Select(what => $"{s.Id}: {what}")).Take(MostLacking)];
+        List<string> lacking = [.. run.Steps.SelectMany(s => (s.Missing ?? []).Select(what => $"{s.Id}: {what}")).Take(MaxLacking)];
         return lacking.Count == 0 ? null : lacking;
     }
 
-    private const int MostLacking = 100;
+    private const int MaxLacking = 100;
 
     private List<string> Ids(Func<StepState, bool> which) => [.. run.Steps.Where(which).Select(s => s.Id)];
 

@@ -229,7 +229,7 @@ internal sealed partial class RunDecider
     private TimeSpan TimeLeft(string id) => Earlier(context.Now + TimeoutOf(plan[id].TimeoutMs), run.DeadlineAt) - context.Now;
 
     private DateTimeOffset FirstPoll(TimeSpan timeout) =>
-        Earlier(context.Now + timeout + context.Limits.QueueAllowance, context.Now + context.Limits.LookAgain);
+        Earlier(context.Now + timeout + context.Limits.QueueAllowance, context.Now + context.Limits.PollInterval);
 
     private bool IsMovable(StepState step) =>
         step is { Status: StepStatus.Pending, IsWaitingForLocks: false } && (BlockedBy(step) is not null || AwaitedBy(step) is null);

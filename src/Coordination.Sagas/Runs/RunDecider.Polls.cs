@@ -21,17 +21,17 @@ internal sealed partial class RunDecider
         {
             case AttemptState.Queued:
                 actions.Add(new RunAction.Leave(compensating ? CompensateCommand(step) : Command(step, Input(step.Id).Input!.Value)));
-                LookAgain(step, context.Now + context.Limits.LookAgain);
+                SchedulePoll(step, context.Now + context.Limits.PollInterval);
                 break;
             case AttemptState.Claimed when step.Wait?.Reason is WaitReason.Message or WaitReason.ChildRuns or WaitReason.Sleep:
                 // The attempt gets a timer of its own, which WaitSweep fires early if the attempt ends.
                 Update(step.Id, s => s with { LookBy = null, LookAt = context.Now + SuspendedPollInterval });
                 break;
             case AttemptState.Claimed:
-                LookAgain(step, context.Now + context.Limits.LookAgain);
+                SchedulePoll(step, context.Now + context.Limits.PollInterval);
                 break;
-            case AttemptState.Over when poll.Since < context.Limits.LookAgain:
-                LookAgain(step, context.Now + context.Limits.LookAgain - poll.Since);
+            case AttemptState.Over when poll.Since < context.Limits.PollInterval:
+                SchedulePoll(step, context.Now + context.Limits.PollInterval - poll.Since);
                 break;
             case AttemptState.Over:
                 AnswerLost(step, compensating);
@@ -40,13 +40,13 @@ internal sealed partial class RunDecider
                 AskAgain(step);
                 break;
             case AttemptState.Held:
-                LookAgain(step, context.Now + context.Limits.LookAgain);
+                SchedulePoll(step, context.Now + context.Limits.PollInterval);
                 break;
             case AttemptState.Sent when poll.Until > context.Now:
-                LookAgain(step, poll.Until.Value);
+                SchedulePoll(step, poll.Until.Value);
                 break;
             case AttemptState.Unknown when step.SentAt + TimeOf(step) + context.Limits.QueueAllowance is { } end && end > context.Now:
-                LookAgain(step, end);
+                SchedulePoll(step, end);
                 break;
             default:
                 var agentType = compensating ? run.CompensationOf(step.Id)!.AgentType : plan[step.Id].AgentType;
@@ -75,7 +75,7 @@ internal sealed partial class RunDecider
     private TimeSpan TimeOf(StepState step) =>
         TimeoutOf(step.Status == StepStatus.Compensating ? run.CompensationOf(step.Id)!.TimeoutMs : plan[step.Id].TimeoutMs);
 
-    private void LookAgain(StepState step, DateTimeOffset at) =>
+    private void SchedulePoll(StepState step, DateTimeOffset at) =>
         Update(step.Id, s => s.LookBy is null ? s with { LookAt = at } : s with { LookBy = WithinStartLimit(s, at) });
 
     /// <summary>Handles a lost result. The step did not fail, so it resumes from its journal regardless of the retry policy, a limited number of times.</summary>
@@ -83,7 +83,7 @@ internal sealed partial class RunDecider
     {
         if (context.Poll.Parked is { } parked)
             Unanswered(step.Id, compensating, FailureClass.Permanent, parked.Reason, parked.Detail);
-        else if (step.Failures + 1 < MostLost && (compensating || run.Ending is null))
+        else if (step.Failures + 1 < MaxLost && (compensating || run.Ending is null))
             RetryLater(
                 step.Id,
                 compensating ? StepStatus.CompensationWait : StepStatus.RetryWait,
@@ -96,7 +96,7 @@ internal sealed partial class RunDecider
             Unanswered(step.Id, compensating, FailureClass.Transient, ReasonCode.DeadlineExceeded, Lost);
     }
 
-    private const int MostLost = 3;
+    private const int MaxLost = 3;
     private const string Lost = "the attempt ended, but its result did not arrive";
 
     private void Unanswered(string id, bool compensating, string failureClass, string reason, string detail)

@@ -187,7 +187,7 @@ public sealed class RunDriver
         await writer.WriteAsync(decision, before, known.Called, saga, delivery);
         if (span is { IsAllDataRequested: true } && decision.Next.IsTerminal && !before.IsTerminal)
             TraceEnd(span, decision.Next);
-        if (TellsCaller(before, decision.Next, message) && RunWriter.ParentOf(saga) is { Call: not null } parent)
+        if (NotifiesCaller(before, decision.Next, message) && RunWriter.ParentOf(saga) is { Call: not null } parent)
             mail.NotifyParent(work, saga, cause, parent.RunId);
         if (decision.PausedFor is { } pause && RunWriter.ParentOf(saga) is { Call: not null } caller)
             mail.NotifyParent(work, saga, cause, ReplayPause.Notice(caller, pause));
@@ -309,7 +309,7 @@ public sealed class RunDriver
     }
 
     /// <summary>A compensating parent waits for its child runs. A finished child notifies it when its compensation state changes, or when it is cancelled or compensated.</summary>
-    internal static bool TellsCaller(RunState before, RunState next, IRunMessage message) =>
+    internal static bool NotifiesCaller(RunState before, RunState next, IRunMessage message) =>
         next.IsTerminal && (message is CancelRun or UndoRun || next.Ending?.Standing != before.Ending?.Standing);
 
     internal static MessageRefusedException UnknownRun(IRunMessage message) =>

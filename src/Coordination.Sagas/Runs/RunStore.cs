@@ -135,7 +135,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
                 """,
                 ("run", asked.RunId, ColumnKind.Uuid),
                 ("tenant", tenant, ColumnKind.Text),
-                ("most", RunLimits.MostDescendants, ColumnKind.Int32)
+                ("most", RunLimits.AbsoluteMaxDescendants, ColumnKind.Int32)
             ),
             row =>
                 (

@@ -14,10 +14,10 @@ internal static class RunTree
         var asked = submission.Parent!;
         if (parent is { IsAtWork: false, Status: RunStatus.Cancelling or RunStatus.Cancelled })
             return Because(ReasonCode.Cancelled, $"run {asked.RunId} was cancelled, so no run can start below it");
-        if (parent.Descendants >= RunLimits.MostDescendants)
+        if (parent.Descendants >= RunLimits.AbsoluteMaxDescendants)
             return Because(
                 ReasonCode.DepthExceeded,
-                $"there are already {RunLimits.MostDescendants:N0} runs below run {parent.Root}. Submit independent work with Detached"
+                $"there are already {RunLimits.AbsoluteMaxDescendants:N0} runs below run {parent.Root}. Submit independent work with Detached"
             );
         if (asked.Call is not { } call)
             return null;

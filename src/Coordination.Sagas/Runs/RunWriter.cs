@@ -97,7 +97,7 @@ internal sealed class RunWriter(
             claims.Wake(delivery.Work, new WakeKey.Step(parent.RunId, parent.StepId));
             delivery.Work.OnCommitted(ends.Wake);
         }
-        delivery.Work.OnCommitted(() => ends.Tell(runId));
+        delivery.Work.OnCommitted(() => ends.Notify(runId));
     }
 
     public static RunParent? ParentOf(RunSaga saga) =>

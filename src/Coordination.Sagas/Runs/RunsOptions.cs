@@ -62,10 +62,10 @@ public sealed class RunsOptions
     public int MaxDescendants { get; set; } = 50;
 
     /// <summary>How far a plan or an agent type can raise <see cref="MaxDepth"/> for its tree. <see cref="MaxDepth"/> to 15.</summary>
-    public int DepthCeiling { get; set; } = RunLimits.MostDepth;
+    public int DepthCeiling { get; set; } = RunLimits.AbsoluteMaxDepth;
 
     /// <summary>How far a plan or an agent type can raise <see cref="MaxDescendants"/> for its tree. <see cref="MaxDescendants"/> to 1,000.</summary>
-    public int DescendantsCeiling { get; set; } = RunLimits.MostDescendants;
+    public int DescendantsCeiling { get; set; } = RunLimits.AbsoluteMaxDescendants;
 
     /// <summary>What happens when agent types keep submitting runs to each other, paying for models without any effect or human input.</summary>
     public LoopPolicy Loops { get; set; } = LoopPolicy.Warn;
@@ -130,7 +130,7 @@ public sealed class RunsOptions
             OutageAllowance = OutageAllowance,
             UndoFor = UndoFor,
             QueueAllowance = QueueAllowance,
-            LookAgain = LookAfter,
+            PollInterval = LookAfter,
             StopGrace = StopGrace,
             LockStartLimit = LockStartLimit,
             LockDelay = LockDelay,
@@ -160,10 +160,10 @@ public sealed class RunsOptions
         Range(nameof(StopGrace), StopGrace, TimeSpan.Zero, TimeSpan.FromHours(1));
         Range(nameof(LockStartLimit), LockStartLimit, TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1));
         Range(nameof(LockDelay), LockDelay, TimeSpan.Zero, TimeSpan.FromHours(1));
-        Range(nameof(MaxDepth), MaxDepth, 1, RunLimits.MostDepth);
-        Range(nameof(MaxDescendants), MaxDescendants, 1, RunLimits.MostDescendants);
-        Range(nameof(DepthCeiling), DepthCeiling, MaxDepth, RunLimits.MostDepth);
-        Range(nameof(DescendantsCeiling), DescendantsCeiling, MaxDescendants, RunLimits.MostDescendants);
+        Range(nameof(MaxDepth), MaxDepth, 1, RunLimits.AbsoluteMaxDepth);
+        Range(nameof(MaxDescendants), MaxDescendants, 1, RunLimits.AbsoluteMaxDescendants);
+        Range(nameof(DepthCeiling), DepthCeiling, MaxDepth, RunLimits.AbsoluteMaxDepth);
+        Range(nameof(DescendantsCeiling), DescendantsCeiling, MaxDescendants, RunLimits.AbsoluteMaxDescendants);
         Range(nameof(Concurrency), Concurrency, 1, 1_000);
         Range(nameof(KeepEnded), KeepEnded, TimeSpan.FromDays(1), TimeSpan.FromDays(3_653));
         Range(nameof(KeepEffects), KeepEffects, TimeSpan.FromDays(31), TimeSpan.FromDays(3_660));

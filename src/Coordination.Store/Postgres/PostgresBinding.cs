@@ -9,7 +9,7 @@ internal static class PostgresBinding
     public static NpgsqlBatchCommand ToBatchCommand(this Statement statement)
     {
         var sql = PositionalSql.Of(statement.Text);
-        var command = new NpgsqlBatchCommand(statement.MustAffect is null ? Telling(statement, sql.Text) : sql.Guarded);
+        var command = new NpgsqlBatchCommand(statement.MustAffect is null ? WithReturning(statement, sql.Text) : sql.Guarded);
         Bind(command.Parameters, statement, sql);
         return command;
     }
@@ -42,7 +42,7 @@ internal static class PostgresBinding
         }
 
         var guarded = statements[0].MustAffect is not null;
-        var command = new NpgsqlBatchCommand(guarded ? many.Guarded : Telling(statements[0], many.Text));
+        var command = new NpgsqlBatchCommand(guarded ? many.Guarded : WithReturning(statements[0], many.Text));
         for (var column = 0; column < many.Parameters.Count; column++)
         {
             command.Parameters.Add(ToColumn(statements, column, many.Parameters[column].Name));
@@ -56,7 +56,7 @@ internal static class PostgresBinding
         return [command];
     }
 
-    private static string Telling(Statement statement, string text) =>
+    private static string WithReturning(Statement statement, string text) =>
         statement.Inserts is { } row ? $"{text}{Returning}, {row.Condition ?? "FALSE"}" : text;
 
     private static readonly string Returning = InsertedRow.Returning(new PostgresDialect(isEmbedded: false));

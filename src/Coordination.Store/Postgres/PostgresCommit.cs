@@ -140,7 +140,7 @@ internal sealed class PostgresCommit(NpgsqlBatch batch, IReadOnlyList<CommitMemb
         foreach (var row in members.SelectMany(member => member.Changes.Insertions))
         {
             var (at, meetsCondition) = inserted.GetValueOrDefault(row.Id);
-            row.Tell(at, meetsCondition);
+            row.SetResult(at, meetsCondition);
         }
     }
 

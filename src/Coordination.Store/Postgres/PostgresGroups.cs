@@ -14,7 +14,7 @@ namespace Coordination.Store;
 internal sealed class PostgresGroups
 {
     /// <summary>After about 30 seconds, a blocked unit fails with a transient error, as after a command timeout.</summary>
-    private const int MostLockTimeouts = 60;
+    private const int MaxLockTimeouts = 60;
 
     private static readonly Statement LaneWait = LockWaits.Limit(LaneConnections.LockTimeout);
     private static readonly Statement BisectionWait = LockWaits.Limit(TimeSpan.FromMilliseconds(5));
@@ -44,9 +44,9 @@ internal sealed class PostgresGroups
             options.MostInCommit,
             clock,
             CommitAsync,
-            group => Tell(group, Commits!)
+            group => Notify(group, Commits!)
         );
-        Unhurried = new Gatherer<CommitRequest>(1, options.MostInCommit, clock, CommitAsync, group => Tell(group, Unhurried!));
+        Unhurried = new Gatherer<CommitRequest>(1, options.MostInCommit, clock, CommitAsync, group => Notify(group, Unhurried!));
         burst = new Burst([Reads, Commits], clock);
     }
 
@@ -146,7 +146,7 @@ internal sealed class PostgresGroups
         }
     }
 
-    private void Tell(IReadOnlyList<CommitRequest> group, IHoldable lane) =>
+    private void Notify(IReadOnlyList<CommitRequest> group, IHoldable lane) =>
         burst.Run([.. group.SelectMany(request => UpToBlocked(request.Take()))], CompleteOrRetry, lane);
 
     private static IEnumerable<CommitRequest> UpToBlocked(IReadOnlyList<CommitRequest> chain)
@@ -224,7 +224,7 @@ internal sealed class PostgresGroups
         var refusals = 0;
         while (parts.TryPop(out var part))
         {
-            if (part.Length == 1 || refusals >= MostHalvings)
+            if (part.Length == 1 || refusals >= MaxHalvings)
             {
                 foreach (var chain in part)
                 {
@@ -262,7 +262,7 @@ internal sealed class PostgresGroups
         }
     }
 
-    private const int MostHalvings = 16;
+    private const int MaxHalvings = 16;
 
     private static List<CommitMember[]> Members(IEnumerable<IReadOnlyList<CommitRequest>> chains)
     {
@@ -310,7 +310,7 @@ internal sealed class PostgresGroups
 
             request.Member.Changes.Restore();
             await AloneAsync(request, lockWait).ConfigureAwait(false);
-            if (request.Batch is null && LockWaits.IsTimeout(request.Error) && ++request.LockTimeouts < MostLockTimeouts)
+            if (request.Batch is null && LockWaits.IsTimeout(request.Error) && ++request.LockTimeouts < MaxLockTimeouts)
             {
                 request.Error = null;
                 request.Blocked = [.. chain.SkipWhile(earlier => earlier != request)];

@@ -12,7 +12,7 @@ namespace Coordination.Store;
 /// </summary>
 internal sealed class PostgresPool
 {
-    private const int MostAttempts = 4;
+    private const int MaxAttempts = 4;
     private const int SmallestWithLanes = 16;
     private const int TrustedMilliseconds = 2_000;
     private const int PingSeconds = 3;
@@ -63,7 +63,7 @@ internal sealed class PostgresPool
             {
                 var socket = PostgresSocket.Of(connection);
                 socket?.Watch(watches);
-                if (attempt == MostAttempts || await WorksAsync(connection, socket, cancellationToken).ConfigureAwait(false))
+                if (attempt == MaxAttempts || await WorksAsync(connection, socket, cancellationToken).ConfigureAwait(false))
                 {
                     return connection;
                 }
@@ -98,7 +98,7 @@ internal sealed class PostgresPool
             }
             catch (NpgsqlException error)
                 when (hosts is not null
-                    && attempt < MostAttempts
+                    && attempt < MaxAttempts
                     && Environment.TickCount64 - began < QuickFailureMilliseconds
                     && Outage.Is(error)
                 )

@@ -7,7 +7,7 @@ namespace Coordination.Store;
 internal sealed class BatchedQuery<TRequest, TRow>
 {
     private const int Lanes = 2;
-    private const int MostRequests = 64;
+    private const int MaxRequests = 64;
 
     private readonly Gatherer<Pending> pending;
     private readonly Func<IReadOnlyList<TRequest>, Task<IReadOnlyList<(int Index, TRow Row)>>> together;
@@ -21,7 +21,7 @@ internal sealed class BatchedQuery<TRequest, TRow>
     )
     {
         (this.together, this.separately) = (together, separately);
-        pending = new Gatherer<Pending>(Lanes, MostRequests, TimeProvider.System, RunAsync);
+        pending = new Gatherer<Pending>(Lanes, MaxRequests, TimeProvider.System, RunAsync);
     }
 
     public async Task<IReadOnlyList<TRow>> QueryAsync(TRequest request, CancellationToken cancellationToken)

@@ -2,11 +2,11 @@ namespace Coordination.Store;
 
 /// <summary>
 /// Starts many short tasks in sequence on one thread while the gatherers are on hold, so that their database requests are batched. If a task
-/// blocks its thread for longer than <see cref="Patience"/>, the gatherers are released and another thread starts the remaining tasks.
+/// blocks its thread for longer than <see cref="MaxWait"/>, the gatherers are released and another thread starts the remaining tasks.
 /// </summary>
 internal sealed class Burst
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(10);
     private readonly IReadOnlyList<IHoldable> gatherers;
     private readonly TimeProvider clock;
     private readonly Lock gate = new();
@@ -18,7 +18,7 @@ internal sealed class Burst
     {
         this.gatherers = gatherers;
         this.clock = clock;
-        watch = Detached.Invoke(() => clock.CreateTimer(_ => LookAfter(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
+        watch = Detached.Invoke(() => clock.CreateTimer(_ => CheckForStall(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
     }
 
     /// <summary>Returns when every item has been started, by this thread or by one that took over after an item blocked.</summary>
@@ -49,7 +49,7 @@ internal sealed class Burst
             if (!watching)
             {
                 watching = true;
-                watch.Change(Patience, Patience);
+                watch.Change(MaxWait, MaxWait);
             }
         }
 
@@ -81,7 +81,7 @@ internal sealed class Burst
         return true;
     }
 
-    private void LookAfter()
+    private void CheckForStall()
     {
         Running[] stuck;
         lock (gate)
@@ -93,7 +93,7 @@ internal sealed class Burst
                 return;
             }
 
-            stuck = [.. bursts.Where(burst => clock.GetElapsedTime(burst.LastStart) > Patience)];
+            stuck = [.. bursts.Where(burst => clock.GetElapsedTime(burst.LastStart) > MaxWait)];
         }
 
         foreach (var burst in stuck)

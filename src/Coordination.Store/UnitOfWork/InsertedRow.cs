@@ -21,7 +21,7 @@ internal sealed class InsertedRow(Guid id, string? condition = null)
     /// <summary>True if the row was inserted, and the database has evaluated the condition to true.</summary>
     public bool MeetsCondition { get; private set; }
 
-    public void Tell(DateTimeOffset? at, bool meetsCondition = false) => (At, MeetsCondition) = (at, meetsCondition);
+    public void SetResult(DateTimeOffset? at, bool meetsCondition = false) => (At, MeetsCondition) = (at, meetsCondition);
 
     /// <summary>Returns the clause to append to the insert.</summary>
     public static string Returning(SqlDialect sql) => $" RETURNING id AS {Column}, {sql.Now}";

@@ -99,7 +99,7 @@ public sealed partial class CoordinationTestHost
                     // Compensation continues after the deadline.
                     var deadline = run is { Status: RunInfo.Running, DeadlineAt: { } at } ? at : DateTimeOffset.MaxValue;
                     var tree = await TreeAsync(run, token);
-                    if (!idle.CanGoOn(tree, deadline, await Runs.GetQuestionsAsync(cancellationToken: token)))
+                    if (!idle.CanContinue(tree, deadline, await Runs.GetQuestionsAsync(cancellationToken: token)))
                     {
                         // A short wait may have ended by itself during these reads.
                         if (idle.Next <= Clock.GetUtcNow())

@@ -25,7 +25,7 @@ internal sealed record IdleState(IReadOnlyList<PendingWork> Work, IReadOnlyList<
         };
 
     /// <summary>Whether time alone takes a tree of runs further before its deadline.</summary>
-    public bool CanGoOn(IReadOnlyCollection<Guid> tree, DateTimeOffset deadline, IReadOnlyList<OpenQuestion> questions)
+    public bool CanContinue(IReadOnlyCollection<Guid> tree, DateTimeOffset deadline, IReadOnlyList<OpenQuestion> questions)
     {
         var steps = StepsOf(tree);
         if (Obstacles(tree).Any())

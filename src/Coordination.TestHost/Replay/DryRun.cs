@@ -78,7 +78,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
                     ]),
             Offline = Course,
             InPlaceOfCall = intent => Unmade(intent.Key),
-            Replay = () => explains ? new ReplaySettings { Patience = TimeSpan.FromMilliseconds(200) } : new ReplaySettings(),
+            Replay = () => explains ? new ReplaySettings { MaxWait = TimeSpan.FromMilliseconds(200) } : new ReplaySettings(),
             Epoch = Records.Select(record => record.Epoch).DefaultIfEmpty().Max() + 1,
             Worker = "check",
             Answers = Answers,

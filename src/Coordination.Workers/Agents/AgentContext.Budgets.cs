@@ -19,7 +19,7 @@ public abstract partial class AgentContext
     /// <exception cref="InvalidOperationException">The caller is not inside the call of an effect or a read.</exception>
     public void Spent(decimal usd = 0, long tokens = 0)
     {
-        if (usd is < 0 or > 10_000 || tokens is < 0 or > Money.MostPerCall)
+        if (usd is < 0 or > 10_000 || tokens is < 0 or > Money.MaxPerCall)
         {
             throw new ArgumentOutOfRangeException(
                 nameof(usd),

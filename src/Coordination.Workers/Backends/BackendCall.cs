@@ -4,7 +4,7 @@ namespace Coordination.Workers;
 internal sealed class BackendCall(LocalBackend backend, BackendRequest request)
 {
     /// <summary>A call that is refused again and again may be larger than the quota, which says nothing about the limit.</summary>
-    private const int TellingRefusals = 3;
+    private const int SignificantRefusals = 3;
 
     private readonly TaskCompletionSource<BackendRefusal?> decided = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<BreakerId> probes = [];
@@ -48,7 +48,7 @@ internal sealed class BackendCall(LocalBackend backend, BackendRequest request)
                 IsRefused = true;
                 seen.Count(new CallCounts(Refused: 1));
                 seen.LastError = "HTTP 429";
-                if (request.EarlierCalls < TellingRefusals)
+                if (request.EarlierCalls < SignificantRefusals)
                 {
                     seen.Refused(generation);
                 }

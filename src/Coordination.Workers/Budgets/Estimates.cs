@@ -18,15 +18,15 @@ internal static class Estimates
         );
         var most = (Input: promptBytes, Output: Math.Max(0, maxOutput ?? price?.MaxOutputTokens ?? LongestOutput));
         // Writing to a prompt cache can cost more than plain input.
-        var mostUsd = price is null
+        var maxUsd = price is null
             ? (long?)null
             : Math.Max(price.Of(most.Input, 0, most.Output), price.Of(most.Input, 0, most.Output, written: most.Input));
         return (
             Bounded(price?.Of(likely.Input, 0, likely.Output), likely.Input + likely.Output),
-            Bounded(mostUsd, most.Input + most.Output)
+            Bounded(maxUsd, most.Input + most.Output)
         );
     }
 
     private static Estimate Bounded(long? usd, long tokens) =>
-        new(usd is { } money ? Math.Clamp(money, 0, Money.MostPerCall) : null, Math.Min(tokens, Money.MostPerCall));
+        new(usd is { } money ? Math.Clamp(money, 0, Money.MaxPerCall) : null, Math.Min(tokens, Money.MaxPerCall));
 }

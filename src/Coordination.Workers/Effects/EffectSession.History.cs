@@ -205,7 +205,7 @@ internal sealed partial class EffectSession : IStepCommands
                 Answers = settings.Answers,
                 Time = settings.Time,
                 Now = () => journal.Now,
-                PatienceEndsAt = settings.HalfOfTimeout,
+                WaitEndsAt = settings.HalfOfTimeout,
                 Stop = settings.Stop,
                 ReportDivergence = ReportDivergence,
                 WarnOrRefuse = WarnOrRefuse,

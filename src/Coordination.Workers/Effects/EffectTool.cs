@@ -116,14 +116,14 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
     internal bool NamesBackend => backend is not null;
 
     private const int UsualCalls = 3;
-    private const int MostOfAll = 100;
+    private const int MaxOfAll = 100;
     private readonly string? backend;
     private readonly int? mostCalls;
 
     /// <summary>Applies the default retry limit of a command: that of the plan's retry policy, that of a vote, or the maximum for a compensation.</summary>
     internal EffectTool Under(StepCommand command) =>
         mostCalls is not null ? this
-        : command is CompensateCommand ? this with { MostCalls = MostOfAll }
+        : command is CompensateCommand ? this with { MostCalls = MaxOfAll }
         : command is VoteCommand ? this with { MostCalls = RetryDelays.CallsOfVote }
         : command is ExecuteCommand { Retry.MaxAttempts: > UsualCalls and var most } ? this with { MostCalls = most }
         : this;
@@ -134,7 +134,7 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
         var problem =
             string.IsNullOrWhiteSpace(Name) || Name.Length > 100 || Name.Any(char.IsControl) ? "Name must be 1 to 100 printable characters"
             : !Enum.IsDefined(Class) ? "Class must be one of EffectClass"
-            : MostCalls is < 1 or > MostOfAll ? "MostCalls must be 1 to 100"
+            : MostCalls is < 1 or > MaxOfAll ? "MostCalls must be 1 to 100"
             : MostCostUsd is <= 0 or > 10_000 ? "MostCostUsd must be more than 0 and at most 10,000"
             : Key is { Length: 0 or > 200 } ? "Key must be 1 to 200 characters"
             : Key is not null && Class == EffectClass.Pure ? "Key is for effects, not for reads"

@@ -76,7 +76,7 @@ public sealed class PerformedEffect
     /// <summary>Reads the call's arguments. Those of a model's tool call are an object with one member for each parameter.</summary>
     /// <exception cref="PermanentFailure">They do not fit <typeparamref name="T"/>, or were too large for the journal.</exception>
     public T Arguments<T>() =>
-        Read<T>(state.Args, "arguments", $"the journal keeps at most {EffectCalls.MostArgs / 1024} KB of them. Use its key or its result");
+        Read<T>(state.Args, "arguments", $"the journal keeps at most {EffectCalls.MaxArgs / 1024} KB of them. Use its key or its result");
 
     /// <summary>Reads the call's result.</summary>
     /// <exception cref="PermanentFailure">The effect is in doubt, or its result was not kept or does not fit <typeparamref name="T"/>.</exception>

@@ -25,9 +25,7 @@ internal sealed class SlotFilter(AgentRegistration agent, WorkerStop stop, Worke
 
         var isEarly = Arrival.Of(context.ReceiveContext).Early is not null;
         using var slot =
-            isEarly || HoldsLocks(context) || !stop.AcceptsWork
-                ? TakeFree()
-                : await WaitAsync(Patience(context), context.CancellationToken);
+            isEarly || HoldsLocks(context) || !stop.AcceptsWork ? TakeFree() : await WaitAsync(MaxWait(context), context.CancellationToken);
         if (slot is null && isEarly)
         {
             // A command that must wait for a slot is delivered after its sender's commit instead.
@@ -52,7 +50,7 @@ internal sealed class SlotFilter(AgentRegistration agent, WorkerStop stop, Worke
         || (context.TryGetMessage<CompensateStep>(out var undo) && undo.Message.FencingToken is not null);
 
     /// <summary>The time in the broker counts. Its queue is first in, first out, so a backlog must move to the claims before its steps can take turns.</summary>
-    private TimeSpan Patience(ConsumeContext context)
+    private TimeSpan MaxWait(ConsumeContext context)
     {
         if (agent.Slots.AreBehind)
         {
@@ -61,16 +59,16 @@ internal sealed class SlotFilter(AgentRegistration agent, WorkerStop stop, Worke
 
         var waited = context.TryGetPayload<Envelope>(out var envelope) ? time.GetUtcNow() - envelope.SentAt : TimeSpan.Zero;
         var left = options.ClaimWait - waited;
-        var patience = left > ShortestWait ? left : ShortestWait;
-        return patience < options.ClaimWait ? patience : options.ClaimWait;
+        var maxWait = left > ShortestWait ? left : ShortestWait;
+        return maxWait < options.ClaimWait ? maxWait : options.ClaimWait;
     }
 
-    private async Task<SlotHold?> WaitAsync(TimeSpan patience, CancellationToken cancellationToken)
+    private async Task<SlotHold?> WaitAsync(TimeSpan maxWait, CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stop.Token);
         try
         {
-            if (await agent.Slots.WaitAsync(patience, time, either.Token))
+            if (await agent.Slots.WaitAsync(maxWait, time, either.Token))
             {
                 return new SlotHold(agent.Slots);
             }

@@ -25,7 +25,7 @@ internal sealed class ClaimJournal(
     private const string UniqueViolation = "23505";
 
     /// <summary>Larger results are stored externally, by reference.</summary>
-    private const int MostInJournal = 1024 * 1024;
+    private const int MaxInJournal = 1024 * 1024;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
@@ -86,7 +86,7 @@ internal sealed class ClaimJournal(
     private static bool LooksNamed(JournalRecord record) =>
         record is { Key: not null, Result: { } result } && BodyReference.HasPrefix(result);
 
-    private static bool IsHeavy(JournalRecord record) => record is { Key: not null, Result.Length: > MostInJournal } || LooksNamed(record);
+    private static bool IsHeavy(JournalRecord record) => record is { Key: not null, Result.Length: > MaxInJournal } || LooksNamed(record);
 
     private async Task<IReadOnlyList<JournalRecord>> LightAsync(IReadOnlyList<JournalRecord> records)
     {

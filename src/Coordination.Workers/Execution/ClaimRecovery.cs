@@ -24,7 +24,7 @@ internal sealed class ClaimRecovery(
 ) : DetachedService
 {
     private const int CleanBatch = 1_000;
-    private const int MostDoublings = 3;
+    private const int MaxDoublings = 3;
     private const int PicksPerCount = 16;
     private static readonly TimeSpan CleanEvery = TimeSpan.FromMinutes(10);
 
@@ -76,7 +76,7 @@ internal sealed class ClaimRecovery(
             }
             catch (Exception exception) when (!cancellationToken.IsCancellationRequested && DatabaseSetup.FaultOf(exception) is { } fault)
             {
-                failures = MostDoublings;
+                failures = MaxDoublings;
                 if (fault != told)
                 {
                     told = fault;
@@ -85,7 +85,7 @@ internal sealed class ClaimRecovery(
             }
             catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
             {
-                (failures, wasUnavailable) = (Math.Min(failures + 1, MostDoublings), true);
+                (failures, wasUnavailable) = (Math.Min(failures + 1, MaxDoublings), true);
                 logger.RecoveryFailed(exception, string.Join(", ", free.Select(agent => agent.Type)));
             }
             catch (OperationCanceledException)

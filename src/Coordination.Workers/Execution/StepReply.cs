@@ -11,10 +11,10 @@ namespace Coordination.Workers;
 internal sealed record StepReply(object Message, string Outcome)
 {
     /// <summary>Larger outputs are stored outside their message.</summary>
-    private const int MostOutput = 192 * 1024;
+    private const int MaxOutput = 192 * 1024;
 
     /// <summary>How many bytes of such an output stay in the message.</summary>
-    private const int MostOfLarge = 64 * 1024;
+    private const int MaxOfLarge = 64 * 1024;
 
     /// <summary>The bodies that the message references, by hash. They must be stored before it is sent.</summary>
     public IReadOnlyDictionary<string, byte[]> Bodies { get; private init; } = ImmutableDictionary<string, byte[]>.Empty;
@@ -30,14 +30,14 @@ internal sealed record StepReply(object Message, string Outcome)
             return this;
         }
 
-        var isLarge = JsonMarshal.GetRawUtf8Value(done.Output).Length > MostOutput;
+        var isLarge = JsonMarshal.GetRawUtf8Value(done.Output).Length > MaxOutput;
         if (!isLarge && !BodyReference.IsIn(done.Output))
         {
             return this;
         }
 
         var parts = new LargeParts();
-        var output = parts.TakeFrom(done.Output, isLarge ? MostOfLarge : MostOutput);
+        var output = parts.TakeFrom(done.Output, isLarge ? MaxOfLarge : MaxOutput);
         return this with { Message = done with { Output = output }, Bodies = parts.Bodies };
     }
 

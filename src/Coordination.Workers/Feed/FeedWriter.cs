@@ -7,8 +7,8 @@ namespace Coordination.Workers;
 internal sealed partial class FeedWriter(IUnitOfWorkFactory units, TimeProvider time, ILogger<FeedWriter> logger)
 {
     /// <summary>A statement ends after the attempt with which it reaches this many attempts or characters.</summary>
-    private const int MostAttempts = 200;
-    private const int MostCharacters = 1024 * 1024;
+    private const int MaxAttempts = 200;
+    private const int MaxCharacters = 1024 * 1024;
 
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LockedPause = TimeSpan.FromMilliseconds(10);
@@ -114,7 +114,7 @@ internal sealed partial class FeedWriter(IUnitOfWorkFactory units, TimeProvider 
             batch.Add(feed);
             writes.AddRange(own);
             characters += own.Sum(write => write.Text?.Length ?? 0);
-            if (batch.Count < MostAttempts && characters < MostCharacters && feed != feeds[^1])
+            if (batch.Count < MaxAttempts && characters < MaxCharacters && feed != feeds[^1])
             {
                 continue;
             }

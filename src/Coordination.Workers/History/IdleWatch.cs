@@ -45,7 +45,7 @@ internal sealed class IdleWatch(StepScheduler step)
         var skipped = Settings.Replay.SkipTo is null ? default : timed.FirstOrDefault();
         var due = waiting
             .Select(one => skipped.Call is null ? one.Call.Waiting!.InPlaceUntil : TimeSpan.Zero)
-            .Append(activeAt + (Settings.Now() > Settings.PatienceEndsAt ? QuietTimes.Shortest : QuietTime))
+            .Append(activeAt + (Settings.Now() > Settings.WaitEndsAt ? QuietTimes.Shortest : QuietTime))
             .Max();
         if (due > step.Elapsed)
         {

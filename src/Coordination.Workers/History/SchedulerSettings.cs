@@ -18,7 +18,7 @@ internal sealed record SchedulerSettings
     public required Func<DateTimeOffset> Now { get; init; }
 
     /// <summary>When the scheduler stops waiting for a replay, so that the step is held before its attempt times out.</summary>
-    public required DateTimeOffset? PatienceEndsAt { get; init; }
+    public required DateTimeOffset? WaitEndsAt { get; init; }
     public required CancellationToken Stop { get; init; }
 
     /// <summary>Makes the replay of a scope, by the step's policy.</summary>
@@ -61,7 +61,7 @@ internal sealed record SchedulerSettings
 internal sealed record ReplaySettings
 {
     /// <summary>How long a replay may be quiet without making the next recorded request, in addition to twice that request's recorded lag.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan MaxWait { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns how long a waiting step must be quiet before it is suspended, given the <see cref="StepHistory.Progress"/> with which it resumed.</summary>
     public Func<int, TimeSpan> QuietTime { get; init; } = _ => QuietTimes.Shortest;

@@ -95,7 +95,7 @@ internal class ScopeReplay
 
     /// <summary>Whether a replay that has been quiet for this long may still make the next recorded request.</summary>
     public virtual bool MayCatchUp(TimeSpan quiet) =>
-        quiet < step.Settings.Replay.Patience || quiet - step.Settings.Replay.Patience < Lag * 2;
+        quiet < step.Settings.Replay.MaxWait || quiet - step.Settings.Replay.MaxWait < Lag * 2;
 
     /// <summary>Whether a live call may start after the replay.</summary>
     public virtual bool MayStart(PendingCall call) => true;

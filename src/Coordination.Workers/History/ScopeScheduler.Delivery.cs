@@ -202,7 +202,7 @@ internal sealed partial class ScopeScheduler
     /// <summary>Gives unrecorded work, such as a delay or an HTTP request, time to reach the next recorded request.</summary>
     private Action? AwaitReplay()
     {
-        if (Replay.MayCatchUp(Step.Elapsed - ActiveAt) && !(Settings.Now() > Settings.PatienceEndsAt))
+        if (Replay.MayCatchUp(Step.Elapsed - ActiveAt) && !(Settings.Now() > Settings.WaitEndsAt))
         {
             return Poll();
         }

@@ -63,10 +63,10 @@ internal sealed partial class AgentRegistration : IClaimTaker
             throw new ArgumentException($"Agent '{type}': WaitInPlace is {inPlace}; it must be 0 to 1 day.", nameof(options));
         }
 
-        if (options.Calls is { Depth: < 1 or > RunLimits.MostDepth } or { Runs: < 1 or > RunLimits.MostDescendants })
+        if (options.Calls is { Depth: < 1 or > RunLimits.AbsoluteMaxDepth } or { Runs: < 1 or > RunLimits.AbsoluteMaxDescendants })
         {
             throw new ArgumentException(
-                $"Agent '{type}': Calls is {options.Calls}; Depth must be 1 to {RunLimits.MostDepth}, and Runs 1 to {RunLimits.MostDescendants}.",
+                $"Agent '{type}': Calls is {options.Calls}; Depth must be 1 to {RunLimits.AbsoluteMaxDepth}, and Runs 1 to {RunLimits.AbsoluteMaxDescendants}.",
                 nameof(options)
             );
         }
@@ -79,9 +79,9 @@ internal sealed partial class AgentRegistration : IClaimTaker
         foreach (
             var (name, text, most) in new[]
             {
-                (nameof(options.Owner), options.Owner, MostName),
-                (nameof(options.Contact), options.Contact, MostName),
-                (nameof(options.Purpose), options.Purpose, MostPurpose),
+                (nameof(options.Owner), options.Owner, MaxName),
+                (nameof(options.Contact), options.Contact, MaxName),
+                (nameof(options.Purpose), options.Purpose, MaxPurpose),
             }
         )
         {
@@ -92,12 +92,12 @@ internal sealed partial class AgentRegistration : IClaimTaker
         }
 
         if (
-            options.Tools.Count > MostTools
-            || options.Tools.Keys.Any(name => string.IsNullOrWhiteSpace(name) || name.Length > MostNameOfTool)
+            options.Tools.Count > MaxTools
+            || options.Tools.Keys.Any(name => string.IsNullOrWhiteSpace(name) || name.Length > MaxNameOfTool)
         )
         {
             throw new ArgumentException(
-                $"Agent '{type}': Tools must have at most {MostTools} entries, with names of 1 to {MostNameOfTool} characters.",
+                $"Agent '{type}': Tools must have at most {MaxTools} entries, with names of 1 to {MaxNameOfTool} characters.",
                 nameof(options)
             );
         }
@@ -112,10 +112,10 @@ internal sealed partial class AgentRegistration : IClaimTaker
         ReportedContract = BodyContract.IsId(Contract) ? Contract : null;
     }
 
-    private const int MostName = 200;
-    private const int MostPurpose = 500;
-    private const int MostTools = 100;
-    private const int MostNameOfTool = 100;
+    private const int MaxName = 200;
+    private const int MaxPurpose = 500;
+    private const int MaxTools = 100;
+    private const int MaxNameOfTool = 100;
 
     public string Type { get; }
 

@@ -12,8 +12,8 @@ namespace Coordination.Workers;
 internal static class AnnouncedSchema
 {
     /// <summary>An announcement may be 32 levels deep, and the schema starts at its fourth.</summary>
-    private const int MostDepth = 28;
-    private const int MostBytes = 32 * 1024;
+    private const int MaxDepth = 28;
+    private const int MaxBytes = 32 * 1024;
 
     /// <summary>Workers read and write public fields too.</summary>
     private static readonly JsonSerializerOptions WithFields = new(AgentJson.Options)
@@ -42,7 +42,7 @@ internal static class AnnouncedSchema
                 ),
                 AgentJson.Options
             );
-            return json.Length > MostBytes && !hasTitles ? null : JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = MostDepth });
+            return json.Length > MaxBytes && !hasTitles ? null : JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = MaxDepth });
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {

@@ -8,9 +8,9 @@ namespace Coordination.Workers;
 /// <summary>Converts a ballot's request into a voter's question, and the voter's answer into a vote.</summary>
 internal static class Votes
 {
-    private const int MostText = 2_000;
-    private const int MostEvidence = 50;
-    private const int MostReference = 500;
+    private const int MaxText = 2_000;
+    private const int MaxEvidence = 50;
+    private const int MaxReference = 500;
     private const int MaxModelLength = 200;
 
     /// <summary>Asks the voter.</summary>
@@ -57,7 +57,7 @@ internal static class Votes
             Voter = agent.Type,
             Choice = answer.Choice,
             Confidence = answer.Confidence,
-            Rationale = Words(answer.Rationale, MostText),
+            Rationale = Words(answer.Rationale, MaxText),
             Evidence =
                 answer.Evidence.Count == 0
                     ? null
@@ -65,11 +65,11 @@ internal static class Votes
                     [
                         .. answer
                             .Evidence.Where(reference => !string.IsNullOrWhiteSpace(reference))
-                            .Take(MostEvidence)
-                            .Select(reference => Text.Bounded(reference, MostReference)),
+                            .Take(MaxEvidence)
+                            .Select(reference => Text.Bounded(reference, MaxReference)),
                     ],
             Veto = answer.Veto is { } veto
-                ? new VoteVeto { Reason = Words(veto.Reason, MostText), Evidence = Words(veto.Evidence, MostText) }
+                ? new VoteVeto { Reason = Words(veto.Reason, MaxText), Evidence = Words(veto.Evidence, MaxText) }
                 : null,
             QuestionHash = QuestionHash.Of(command.Request),
             Model = answer.Model,

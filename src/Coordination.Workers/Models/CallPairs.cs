@@ -109,7 +109,7 @@ internal sealed class CallPairs(List<HistoryFault> faults)
         }
     }
 
-    /// <summary>Gives the result to its call. If it has none and is no copy, returns it with an id for a call of its own.</summary>
+    /// <summary>Gives the result to its call. Returns an orphaned result with a new call id, unless it is a duplicate.</summary>
     private FunctionResultContent? Place(FunctionResultContent result, Exchange? directlyAfter)
     {
         var calls = byId.GetValueOrDefault(result.CallId) ?? [];

@@ -6,7 +6,7 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class FirstAttempts(TimeProvider time)
 {
-    private const int MostBackends = 1_000;
+    private const int MaxBackends = 1_000;
     private readonly Lock gate = new();
     private readonly Dictionary<string, SortedDictionary<long, long>> backends = new(StringComparer.Ordinal);
     private readonly long start = time.GetTimestamp();
@@ -43,7 +43,7 @@ internal sealed class FirstAttempts(TimeProvider time)
         {
             if (!backends.TryGetValue(backend, out var slots))
             {
-                if (backends.Count >= MostBackends)
+                if (backends.Count >= MaxBackends)
                 {
                     // Backend names built from data could grow without limit. Dropping the counts only makes retries rarer.
                     backends.Clear();

@@ -16,7 +16,7 @@ public sealed class Served : IAsyncLifetime
         }
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private readonly Dictionary<string, string?> environment = new(StringComparer.OrdinalIgnoreCase);
     private readonly CancellationTokenSource stop = new();
     private readonly string consensus = Path.GetTempFileName();
@@ -59,7 +59,7 @@ public sealed class Served : IAsyncLifetime
                     (await RunAsync($"coordination health --url {Url}")).ExitCode == 0
                     && (await Agents.GetRequiredService<RunClient>().GetAgentTypesAsync()).Count >= Fleet.AgentTypes
                 ),
-            Patience,
+            MaxWait,
             "the host and the agents"
         );
         host.IsCompleted.ShouldBeFalse(host.IsCompleted ? (await host).Error : "");
@@ -88,7 +88,7 @@ public sealed class Served : IAsyncLifetime
         var typed = await RunAsync(line);
         await Eventually.Until(
             async () => reached((typed = await RunAsync(line)).Json),
-            Patience,
+            MaxWait,
             $"{line} to say so",
             TestContext.Current.CancellationToken
         );

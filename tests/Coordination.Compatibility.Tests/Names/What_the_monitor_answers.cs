@@ -22,7 +22,7 @@ public sealed partial class What_the_monitor_answers(Embedded embedded)
 
     private const string Query = "query ";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -114,7 +114,7 @@ public sealed partial class What_the_monitor_answers(Embedded embedded)
     private async Task<IEnumerable<Item>> HearAsync(params string[] awaited)
     {
         using var time = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
-        time.CancelAfter(Patience);
+        time.CancelAfter(MaxWait);
         await using var stream = await embedded.Monitor.GetStreamAsync(Relative($"events?topics={string.Join(',', awaited)}"), time.Token);
         using var lines = new StreamReader(stream);
         var (heard, topic) = (new Dictionary<string, JsonElement>(StringComparer.Ordinal), "");

@@ -19,7 +19,7 @@ namespace Coordination.Compatibility.Tests.Stored;
 [Trait("kind", "compatibility"), Trait("kind", "security"), Trait("needs", "servers"), Trait("req", "REG-09")]
 public sealed class An_installation_that_moves_to_teams : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     /// <summary>Stored runs that wait for a person: there is none here.</summary>
     private static readonly string[] ForPeople = ["asked", "doubtful", "unsure", "parked"];
@@ -52,7 +52,7 @@ public sealed class An_installation_that_moves_to_teams : IAsyncDisposable
         await database.SendQueuedAsync(seconds);
         await Eventually.Until(
             async () => (await WarningAsync(host))?.StartsWith("All agents share the host's permissions", StringComparison.Ordinal) is true,
-            Patience,
+            MaxWait,
             "the page to warn",
             Cancel
         );
@@ -84,7 +84,7 @@ public sealed class An_installation_that_moves_to_teams : IAsyncDisposable
         var runs = next.Services.GetRequiredService<RunClient>();
         foreach (var (name, run) in database.Work.Runs.Where(run => !ForPeople.Contains(run.Key)))
         {
-            var ended = await runs.WaitAsync(run, Patience, Cancel);
+            var ended = await runs.WaitAsync(run, MaxWait, Cancel);
             string.Join(" ", [ended.Status, .. ended.Compensated]).ShouldBe(Stored_work.Ends.GetValueOrDefault(name, "completed"), name);
         }
         var paid = bank.Book.Where(line => line.StartsWith("refund new-", StringComparison.Ordinal));
@@ -118,7 +118,7 @@ public sealed class An_installation_that_moves_to_teams : IAsyncDisposable
             {
                 var plan = Plan.Named("refund").Step("pay", agent, new Refund($"new-{asked++}", "keyed", ""));
                 var run = await client.SubmitAsync(plan, cancellationToken: Cancel);
-                (await client.WaitAsync(run, Patience, Cancel)).Status.ShouldBe("completed");
+                (await client.WaitAsync(run, MaxWait, Cancel)).Status.ShouldBe("completed");
             }
         } while (!going.IsCompleted);
         await going;

@@ -12,7 +12,7 @@ namespace Coordination.Compatibility.Tests.Stored;
 /// <summary>Today's program on stored data, with the agents of then and a bank that remembers. Agents of a stored team run under its login.</summary>
 internal sealed class Continuation : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-bank-");
     private readonly StoredWork work;
     private readonly WebApplication app;
@@ -87,7 +87,7 @@ internal sealed class Continuation : IAsyncDisposable
         await Runs.AnswerAsync(work.Runs[run], "pay", question, answer, "ann", ct);
     }
 
-    public async Task RetryLettersAsync(int count, CancellationToken ct)
+    public async Task RetryDeadLettersAsync(int count, CancellationToken ct)
     {
         var letters = app.Services.GetRequiredService<IDeadLetters>();
         var parked = await letters.ListAsync(new LetterFilter(), 10, ct);
@@ -101,7 +101,7 @@ internal sealed class Continuation : IAsyncDisposable
     {
         try
         {
-            await Runs.WaitAsync(run, Patience, ct);
+            await Runs.WaitAsync(run, MaxWait, ct);
         }
         catch (TimeoutException)
         {
@@ -160,7 +160,7 @@ internal sealed class Continuation : IAsyncDisposable
                     .GetProperty("steps")
                     .EnumerateArray()
                     .Any(step => step.GetProperty("status").GetString() == "input-wait"),
-            Patience,
+            MaxWait,
             $"{run} to ask a person",
             ct
         );

@@ -82,7 +82,7 @@ public abstract class Stored_work
             today.ResolveAsync("doubtful", Cancel),
             today.ResolveAsync("unsure", Cancel),
             today.Ballots.AnswerAsync(work.Ballots["disputed"], "refund", "ann", cancellationToken: Cancel),
-            today.RetryLettersAsync(1, Cancel)
+            today.RetryDeadLettersAsync(1, Cancel)
         );
         var waits = work.Waits.Count > 0 ? await new WaitingWork(today, work, Cancel).ResumeAsync() : null;
         await ResumeAsync(today, work);

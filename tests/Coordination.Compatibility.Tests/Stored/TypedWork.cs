@@ -7,7 +7,7 @@ namespace Coordination.Compatibility.Tests.Stored;
 /// <summary>Continues the cases of <see cref="StoredTypedWork"/>, and checks them against the calls and keys that the release logged.</summary>
 internal sealed class TypedWork(Continuation today, StoredDatabase database, CancellationToken ct)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private static readonly string[] Calls = ["plan", "reserve", "confirm"];
     private readonly StoredTypedWork stored = database.Work.TypedWork;
 
@@ -29,7 +29,7 @@ internal sealed class TypedWork(Continuation today, StoredDatabase database, Can
         LogOf(ChatAgent.CaseOf(3)).ShouldBeEmpty("the third turn must still be queued");
 
         await AnswerAsync(question, "Berlin");
-        await today.Runs.WaitAsync(last, Patience, ct);
+        await today.Runs.WaitAsync(last, MaxWait, ct);
 
         var turns = await chat.GetTurnsAsync(cancellationToken: ct);
         turns.Select(turn => turn.RunId).ShouldBe([.. runs, last.RunId]);
@@ -49,7 +49,7 @@ internal sealed class TypedWork(Continuation today, StoredDatabase database, Can
     private async Task CheckFeedAsync(AgentConversation<ChatLine, ChatLine> chat)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        deadline.CancelAfter(Patience);
+        deadline.CancelAfter(MaxWait);
         var events = await chat.WatchAsync(stored.Cursor, deadline.Token)
             .Select(item => $"{item.Turn} {item.Name}")
             .TakeWhile(item => item != "4 end")
@@ -63,7 +63,7 @@ internal sealed class TypedWork(Continuation today, StoredDatabase database, Can
         var answered = CourierAgent.Answered;
         await Eventually.Until(
             () => LogOf(answered).Count > CallLog.Of(answered, database.Work.Calls).Count,
-            Patience,
+            MaxWait,
             "the held step to be replayed",
             ct
         );
@@ -74,7 +74,7 @@ internal sealed class TypedWork(Continuation today, StoredDatabase database, Can
 
         async Task CheckEndAsync(WaitCase held)
         {
-            var run = await today.Runs.WaitAsync(new RunHandle<WaitOutput>(stored.Runs[$"{held}"]), Patience, ct);
+            var run = await today.Runs.WaitAsync(new RunHandle<WaitOutput>(stored.Runs[$"{held}"]), MaxWait, ct);
             var values = await CheckCallsAsync(held, run.Run.RunId);
             run.Value.ShouldBe(new WaitOutput($"{values["plan"]} {values["reserve"]}", "now"));
         }
@@ -84,7 +84,7 @@ internal sealed class TypedWork(Continuation today, StoredDatabase database, Can
     {
         await AnswerAsync(await StoredQuestionAsync(StoredTypedWork.Split), "Berlin");
 
-        var run = await today.Runs.WaitAsync(stored.Runs[StoredTypedWork.Split], Patience, ct);
+        var run = await today.Runs.WaitAsync(stored.Runs[StoredTypedWork.Split], MaxWait, ct);
         run.Status.ShouldBe(RunInfo.Completed, run.Detail);
         string[] keys = [.. StoredTypedWork.Stages.Select(stage => LogOf(PackerAgent.CaseOf(stage)).ShouldHaveSingleItem(stage).Value)];
         run.Output<Parcel>("ship").Text.ShouldBe($"{StoredTypedWork.Contents} {keys[0]} {keys[1]} {keys[2]} Berlin {keys[3]}");
@@ -131,7 +131,7 @@ internal sealed class TypedWork(Continuation today, StoredDatabase database, Can
         effects.Single(effect => effect.Tool == "reserve@1").Key.ShouldBe(values["reserve"], $"{waitCase}");
         await Eventually.Until(
             async () => (await today.Runs.GetAsync(run, ct))!.Cost.Total == new Spend(200, 110, 1, 0, 0),
-            Patience,
+            MaxWait,
             $"{waitCase} to cost one model call",
             ct
         );
@@ -145,7 +145,7 @@ internal sealed class TypedWork(Continuation today, StoredDatabase database, Can
         // A held step may be in the middle of a replay.
         await Eventually.Until(
             async () => (open = await today.Runs.GetQuestionsAsync(stored.Runs[name], ct)).Count > 0,
-            Patience,
+            MaxWait,
             $"the question of {name}",
             ct
         );

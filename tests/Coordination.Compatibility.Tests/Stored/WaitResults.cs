@@ -7,7 +7,7 @@ namespace Coordination.Compatibility.Tests.Stored;
 /// <summary>Checks the resumed runs of <see cref="WaitingAgent"/> against the calls and values that the release logged.</summary>
 internal sealed class WaitResults(Continuation today, StoredWork work, CancellationToken ct)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     public async Task CheckAsync(IReadOnlyList<StoredWait> waits)
     {
@@ -87,7 +87,7 @@ internal sealed class WaitResults(Continuation today, StoredWork work, Cancellat
     private async Task CheckFeedAsync(StoredWait wait)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        deadline.CancelAfter(Patience);
+        deadline.CancelAfter(MaxWait);
         var all = await today.Runs.WatchAsync(wait.RunId, after: null, deadline.Token).ToListAsync(deadline.Token);
         var rest = await today.Runs.WatchAsync(wait.RunId, wait.Cursor, deadline.Token).ToListAsync(deadline.Token);
 
@@ -128,7 +128,7 @@ internal sealed class WaitResults(Continuation today, StoredWork work, Cancellat
                 );
                 return true;
             },
-            Patience,
+            MaxWait,
             "all calls to be settled",
             ct
         );

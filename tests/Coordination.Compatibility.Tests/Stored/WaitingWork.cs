@@ -6,7 +6,7 @@ namespace Coordination.Compatibility.Tests.Stored;
 /// <summary>Supplies what the stored steps wait for: answers, messages and higher budgets.</summary>
 internal sealed class WaitingWork(Continuation today, StoredWork work, CancellationToken ct)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     /// <summary>Returns the stored runs, and the one that an overdue schedule has started. The stored stop must still be in force.</summary>
     public async Task<IReadOnlyList<StoredWait>> ResumeAsync()
@@ -50,7 +50,7 @@ internal sealed class WaitingWork(Continuation today, StoredWork work, Cancellat
                 (await GetAsync("running")).Skipped > 0
                 && (await GetAsync("overdue")).LastRun is { } run
                 && await today.Runs.GetQuestionsAsync(run.RunId, ct) is [_],
-            Patience,
+            MaxWait,
             "one schedule to skip its occurrence, and the other to start a run",
             ct
         );

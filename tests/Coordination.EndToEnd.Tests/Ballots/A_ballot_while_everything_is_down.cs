@@ -18,14 +18,14 @@ public sealed class A_ballot_while_everything_is_down
         await using var rabbit = await TestServers.StartDedicatedRabbitAsync(ct);
         await using var postgres = await TestServers.StartDedicatedPostgresAsync(ct);
         var database = await postgres.NewDatabaseAsync(ct: ct);
-        var refunds = BallotDesk.Refunds(policy => policy with { OnNoQuorum = Fallback.SafeOption });
+        var refunds = BallotProcess.Refunds(policy => policy with { OnNoQuorum = Fallback.SafeOption });
         Guid ballot;
-        await using (var before = await BallotDesk.OpenAsync(rabbit.Amqp, database, refunds))
+        await using (var before = await BallotProcess.OpenAsync(rabbit.Amqp, database, refunds))
         {
             ballot = await before.AskAsync(request => request with { Deadline = Deadline, SafeOption = "review" });
             await Eventually.Until(
                 async () => await before.CountAsync("coord_v1_ballots", $"ballot_id = '{ballot}' AND status = 'voting'") == 1,
-                BallotDesk.Soon,
+                BallotProcess.Soon,
                 "the ballot to be open",
                 ct
             );
@@ -33,9 +33,9 @@ public sealed class A_ballot_while_everything_is_down
 
         var over = TimeProvider.System.GetUtcNow() + Deadline;
         await Task.WhenAll(rabbit.KillAsync(ct), postgres.KillAsync(ct));
-        await Eventually.Until(() => TimeProvider.System.GetUtcNow() > over, BallotDesk.Soon, "its time to be over", ct);
+        await Eventually.Until(() => TimeProvider.System.GetUtcNow() > over, BallotProcess.Soon, "its time to be over", ct);
         await Task.WhenAll(rabbit.StartAsync(ct), postgres.StartAsync(ct));
-        await using var after = await BallotDesk.OpenAsync(rabbit.Amqp, database, refunds);
+        await using var after = await BallotProcess.OpenAsync(rabbit.Amqp, database, refunds);
         var back = (await after.RowsAsync("SELECT clock_timestamp()", row => row.GetDateTime(0)))[0];
 
         (await after.DecisionAsync(ballot)).ShouldBe(("NO_QUORUM", "review", "safe-option"));

@@ -16,7 +16,7 @@ public sealed class Forged_votes : IAsyncLifetime
     private static readonly string[] Voters = ["refund-a", "refund-b", "fraud-desk"];
     private readonly Dictionary<string, ECDsa> keys = Voters.ToDictionary(voter => voter, _ => ECDsa.Create(ECCurve.NamedCurves.nistP256));
     private readonly Dictionary<string, Hand> hands = [];
-    private BallotDesk desk = null!;
+    private BallotProcess desk = null!;
     private Uri broker = null!;
 
     /// <summary>The host knows each voter's user of the broker and public key.</summary>
@@ -33,10 +33,10 @@ public sealed class Forged_votes : IAsyncLifetime
             hands[voter] = await Hand.OpenAsync(address);
         }
 
-        desk = await BallotDesk.OpenAsync(
+        desk = await BallotProcess.OpenAsync(
             broker,
             await (await TestServers.Postgres(ct)).NewInstallationAsync(ct),
-            BallotDesk.Refunds(
+            BallotProcess.Refunds(
                 policy => policy with { Signed = true },
                 voter => voter with { Users = [users[voter.Name]], PublicKey = keys[voter.Name].ExportSubjectPublicKeyInfoPem() }
             )
@@ -73,7 +73,13 @@ public sealed class Forged_votes : IAsyncLifetime
         var unsigned = Vote(ballot, "refund-a", "review");
         var otherKey = VoteSignature.Sign(Vote(ballot, "refund-a", "review"), stranger);
         var keyOfAnother = Signed(Vote(ballot, "refund-a", "review"), "refund-b");
-        var otherQuestion = Signed(Vote(ballot, "refund-a", "review") with { QuestionHash = BallotDesk.QuestionOf(earlier) }, "refund-a");
+        var otherQuestion = Signed(
+            Vote(ballot, "refund-a", "review") with
+            {
+                QuestionHash = BallotProcess.QuestionOf(earlier),
+            },
+            "refund-a"
+        );
         await hands["refund-a"].CastAsync(otherQuestion);
         await RecordedAsync(ballot, 1);
         (await desk.VotesAsync(ballot)).Single().Detail!.ShouldContain("another question");
@@ -184,7 +190,7 @@ public sealed class Forged_votes : IAsyncLifetime
         }
 
         var ballot = await OpenAsync();
-        await asked.Task.WaitAsync(BallotDesk.Soon, ct);
+        await asked.Task.WaitAsync(BallotProcess.Soon, ct);
         for (var i = 0; i < Many; i++)
         {
             await hands["refund-a"].CastAsync(Signed(Vote(ballot, "refund-a", "review"), "refund-a"));
@@ -217,21 +223,21 @@ public sealed class Forged_votes : IAsyncLifetime
         var ballot = await desk.AskAsync();
         await Eventually.Until(
             async () => await desk.CountAsync("coord_v1_ballots", $"ballot_id = '{ballot}'") == 1,
-            BallotDesk.Soon,
+            BallotProcess.Soon,
             "the ballot to be open"
         );
         return ballot;
     }
 
     private Task RecordedAsync(Guid ballot, int votes) =>
-        Eventually.Until(async () => (await desk.VotesAsync(ballot)).Count >= votes, BallotDesk.Soon, $"{votes} votes to be recorded");
+        Eventually.Until(async () => (await desk.VotesAsync(ballot)).Count >= votes, BallotProcess.Soon, $"{votes} votes to be recorded");
 
     private async Task EmptyAsync()
     {
         await using var admin = await Hand.OpenAsync(broker);
         await Eventually.Until(
             async () => await admin.Channel.MessageCountAsync("coordination-ballots") == 0,
-            BallotDesk.Soon,
+            BallotProcess.Soon,
             "the queue to be empty"
         );
     }
@@ -245,7 +251,7 @@ public sealed class Forged_votes : IAsyncLifetime
             Voter = voter,
             Choice = choice,
             Confidence = 0.9,
-            QuestionHash = BallotDesk.QuestionOf(ballot),
+            QuestionHash = BallotProcess.QuestionOf(ballot),
         };
 
     private CastVote Signed(CastVote vote, string voter) => VoteSignature.Sign(vote, keys[voter]);

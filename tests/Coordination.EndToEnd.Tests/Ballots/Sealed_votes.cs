@@ -71,8 +71,8 @@ public sealed class Sealed_votes
         await using var spy = await Hand.OpenAsync(broker);
         await seen.OfMessagesAsync(spy.Channel);
         var gate = new Gate();
-        await using var host = await BallotDesk.OpenAsync(broker, database, BallotDesk.Refunds(), Logged);
-        await using var workers = await BallotDesk.OpenAsync(
+        await using var host = await BallotProcess.OpenAsync(broker, database, BallotProcess.Refunds(), Logged);
+        await using var workers = await BallotProcess.OpenAsync(
             broker,
             database,
             ballots: null,
@@ -130,7 +130,7 @@ public sealed class Sealed_votes
             Rationale = $"{Secret}{ballot:N}",
         };
 
-    private static Task UntilAsync(BallotDesk desk, string table, string condition, long count) =>
+    private static Task UntilAsync(BallotProcess desk, string table, string condition, long count) =>
         Eventually.Until(
             async () => await desk.CountAsync(table, condition) == count,
             TimeSpan.FromMinutes(4),
@@ -139,7 +139,7 @@ public sealed class Sealed_votes
         );
 
     /// <summary>Everything all views show.</summary>
-    private static async Task<string> ViewsAsync(BallotDesk desk)
+    private static async Task<string> ViewsAsync(BallotProcess desk)
     {
         var views = await desk.RowsAsync(
             "SELECT table_name FROM information_schema.views WHERE table_schema = 'coordination'",
@@ -159,7 +159,7 @@ public sealed class Sealed_votes
     }
 
     /// <summary>The tables that hold the word, as text or in the bytes of a message.</summary>
-    private static async Task<IReadOnlyList<string>> TablesAsync(BallotDesk desk)
+    private static async Task<IReadOnlyList<string>> TablesAsync(BallotProcess desk)
     {
         var tables = await desk.RowsAsync(
             "SELECT table_name FROM information_schema.tables WHERE table_schema = 'coordination' AND table_type = 'BASE TABLE' ORDER BY 1",

@@ -37,10 +37,10 @@ public sealed class The_refund_case
         var ct = TestContext.Current.CancellationToken;
         var broker = await (await TestServers.Rabbit(ct)).NewVirtualHostAsync(ct);
         var database = await (await TestServers.Postgres(ct)).NewInstallationAsync(ct);
-        await using var desk = await BallotDesk.OpenAsync(
+        await using var desk = await BallotProcess.OpenAsync(
             broker,
             database,
-            BallotDesk.Refunds(),
+            BallotProcess.Refunds(),
             builder =>
             {
                 builder.Services.AddVoter<Refunder>("refund-a", voter => voter.Inline = true);

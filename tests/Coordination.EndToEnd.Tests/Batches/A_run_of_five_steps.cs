@@ -13,9 +13,9 @@ public sealed class A_run_of_five_steps
     private const int InFlight = 64;
     private const int Rounds = 4;
 #if DEBUG
-    private const long MostBytes = 950_000;
+    private const long MaxBytes = 950_000;
 #else
-    private const long MostBytes = 850_000;
+    private const long MaxBytes = 850_000;
 #endif
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class A_run_of_five_steps
 
         statements.Where(text => text.Contains("effect_key, args_hash", StringComparison.Ordinal)).ShouldBeEmpty();
         ((double)statements.Count / (InFlight * Rounds)).ShouldBeInRange(1, 12);
-        (allocated / (InFlight * Rounds)).ShouldBeLessThan(MostBytes);
+        (allocated / (InFlight * Rounds)).ShouldBeLessThan(MaxBytes);
     }
 
     private static Task RepeatAsync(Fleet fleet) =>

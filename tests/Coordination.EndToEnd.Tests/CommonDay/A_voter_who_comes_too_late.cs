@@ -32,10 +32,10 @@ public sealed class A_voter_who_comes_too_late
         var ct = TestContext.Current.CancellationToken;
         var broker = await (await TestServers.Rabbit(ct)).NewVirtualHostAsync(ct);
         var database = await (await TestServers.Postgres(ct)).NewInstallationAsync(ct);
-        await using var host = await BallotDesk.OpenAsync(broker, database, BallotDesk.Refunds(), runs: true);
+        await using var host = await BallotProcess.OpenAsync(broker, database, BallotProcess.Refunds(), runs: true);
         var asked = new Asked();
-        Task<BallotDesk> VoteAsync() =>
-            BallotDesk.OpenAsync(
+        Task<BallotProcess> VoteAsync() =>
+            BallotProcess.OpenAsync(
                 broker,
                 database,
                 ballots: null,
@@ -47,12 +47,12 @@ public sealed class A_voter_who_comes_too_late
                 }
             );
         await using (await VoteAsync())
-            await Eventually.Until(async () => (await host.Runs.GetAgentTypesAsync(ct)).Count == 3, BallotDesk.Soon, "the voters", ct);
+            await Eventually.Until(async () => (await host.Runs.GetAgentTypesAsync(ct)).Count == 3, BallotProcess.Soon, "the voters", ct);
 
         var ended = await host.AskAsync();
         await Eventually.Until(
             async () => await host.CountAsync("coord_v1_ballots", $"ballot_id = '{ended}' AND status = 'voting'") == 1,
-            BallotDesk.Soon,
+            BallotProcess.Soon,
             "the ballot to be open",
             ct
         );

@@ -122,14 +122,14 @@ public sealed class Work_that_waits
         await fleet.WorkAsync(Payer.With(bank), "payer");
         bank.Begun.ShouldBeEmpty();
         // The run looks after its order by itself every few minutes.
-        await LookNowAsync(fleet, run, ct);
+        await PollNowAsync(fleet, run, ct);
 
         (await fleet.Runs.WaitAsync(run, Fleet.Soon, ct)).Status.ShouldBe("completed");
         bank.Payments.ShouldBe(["lost"]);
         (await fleet.CountAsync("coord_v1_steps", "attempt <> 1")).ShouldBe(0);
     }
 
-    private static async Task LookNowAsync(Fleet fleet, Guid run, CancellationToken ct)
+    private static async Task PollNowAsync(Fleet fleet, Guid run, CancellationToken ct)
     {
         var timers = await fleet.Timers.ListAsync(run, 10, ct);
         // The deadline is the last.

@@ -64,7 +64,7 @@ public sealed class The_page_about_backends : IAsyncLifetime
         var runs = await Task.WhenAll(Enumerable.Range(0, 6).Select(_ => EndAsync("payer")));
 
         runs.ShouldAllBe(run => run.Status == "completed");
-        world.MostAtBank.ShouldBe(2);
+        world.MaxAtBank.ShouldBe(2);
     }
 
     [Fact]
@@ -215,13 +215,13 @@ public sealed class The_page_about_backends : IAsyncLifetime
 
         public Model Claude { get; } = new("claude");
 
-        public int MostAtBank { get; private set; }
+        public int MaxAtBank { get; private set; }
 
         /// <summary>The bank takes 200 ms, so that calls overlap.</summary>
         public async Task<Reply> RefundAsync(CancellationToken cancellationToken)
         {
             lock (gate)
-                MostAtBank = Math.Max(MostAtBank, ++atBank);
+                MaxAtBank = Math.Max(MaxAtBank, ++atBank);
             await Task.Delay(200, cancellationToken);
             lock (gate)
                 atBank--;

@@ -53,7 +53,7 @@ public sealed class A_message_that_races
                 (await fleet.Units.QueryAsync(blocked, _ => 1, Token)).Count
                     + await fleet.CountAsync("coord_v1_waits WHERE reason = 'message'", run)
                 > 0,
-            Patience,
+            MaxWait,
             "the step to check",
             Token
         );
@@ -135,6 +135,6 @@ public sealed class A_message_that_races
                 return (await context.ReceiveAsync<string>("chat", Long, token))!.Payload;
             }
         );
-        return (run, begun.Task.WaitAsync(Patience, Token));
+        return (run, begun.Task.WaitAsync(MaxWait, Token));
     }
 }

@@ -11,7 +11,7 @@ namespace Coordination.EndToEnd.Tests.Messages;
 /// <summary>A host with an agent that executes the scripts of a test. Its steps are suspended as soon as they wait.</summary>
 internal sealed class Listeners : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     public static readonly TimeSpan Long = TimeSpan.FromHours(1);
 
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("messages-");
@@ -83,7 +83,7 @@ internal sealed class Listeners : IAsyncDisposable
     /// <summary>Waits for the run to complete, and returns what its scripts returned.</summary>
     public async Task<string> OutputAsync(Guid run)
     {
-        var end = await Runs.WaitAsync(run, Patience, Token);
+        var end = await Runs.WaitAsync(run, MaxWait, Token);
         end.Status.ShouldBe("completed", $"{end.Reason}: {end.Detail}{end.Problems}");
         return string.Join('|', end.Outputs.Values.Select(output => output.GetString()));
     }
@@ -94,7 +94,7 @@ internal sealed class Listeners : IAsyncDisposable
             run
         );
 
-    public Task UntilAsync(string rows, Guid run) => Eventually.Until(async () => await CountAsync(rows, run) > 0, Patience, rows, Token);
+    public Task UntilAsync(string rows, Guid run) => Eventually.Until(async () => await CountAsync(rows, run) > 0, MaxWait, rows, Token);
 
     public async Task<long> CountAsync(string rows, Guid run) =>
         (

@@ -71,7 +71,7 @@ public abstract class MessageContract(bool onServers)
         (await RefusalAsync(fleet.SendAsync(run, "one more"))).ShouldBe(MessageRefusal.TooMany);
         await fleet.UntilAsync("run_message WHERE run_id = @run AND read_by = 'one' AND payload LIKE '%joined%'", run);
         await fleet.Runs.CancelAsync(run, "ana", cancellationToken: Token);
-        await fleet.Runs.WaitAsync(run, Patience, Token);
+        await fleet.Runs.WaitAsync(run, MaxWait, Token);
 
         // One run is old, and an early message's run has never come.
         var longAgo = fleet.Units.Dialect.NowPlus("-40000000000");
@@ -144,7 +144,7 @@ public abstract class MessageContract(bool onServers)
 
         (await fleet.OutputAsync(run)).ShouldBe(",,first,second");
         (await fleet.CountAsync("run_message WHERE run_id = @run", run)).ShouldBe(2);
-        (await fleet.Runs.WaitAsync(waiting, Patience, Token)).Status.ShouldBe("cancelled");
+        (await fleet.Runs.WaitAsync(waiting, MaxWait, Token)).Status.ShouldBe("cancelled");
     }
 
     [Fact]
@@ -173,7 +173,7 @@ public abstract class MessageContract(bool onServers)
             }
         );
 
-        var (runs, runId, cancellationToken) = (fleet.Runs, await started.Task.WaitAsync(Patience, Token), Token);
+        var (runs, runId, cancellationToken) = (fleet.Runs, await started.Task.WaitAsync(MaxWait, Token), Token);
         await runs.SendAsync(runId, "note", "Use euros", id: "currency", cancellationToken);
 
         (await fleet.OutputAsync(run)).ShouldBe("Use euros True");

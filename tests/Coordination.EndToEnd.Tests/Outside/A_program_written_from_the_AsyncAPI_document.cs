@@ -50,10 +50,10 @@ public sealed class A_program_written_from_the_AsyncAPI_document : IAsyncLifetim
     [Fact]
     public async Task Finds_exactly_the_exchanges_and_queues_that_a_host_and_a_worker_declare()
     {
-        await using var desk = await BallotDesk.OpenAsync(
+        await using var desk = await BallotProcess.OpenAsync(
             broker,
             database,
-            BallotDesk.Refunds(),
+            BallotProcess.Refunds(),
             builder => builder.Services.AddAgent<Echo>(AgentType),
             runs: true
         );
@@ -84,12 +84,12 @@ public sealed class A_program_written_from_the_AsyncAPI_document : IAsyncLifetim
             await amqp.QueueBindAsync(events, (string)channel["address"]!, "", cancellationToken: Token);
         }
 
-        await using var desk = await BallotDesk.OpenAsync(broker, database, BallotDesk.Refunds(), runs: true);
+        await using var desk = await BallotProcess.OpenAsync(broker, database, BallotProcess.Refunds(), runs: true);
         var agent = ChannelOf("receive.step.execute.v1");
         await DeclareAsync(agent);
         await amqp.QueueBindAsync((string)Queue(agent)!["name"]!, (string)Exchange(agent)["name"]!, "", cancellationToken: Token);
         await SendAsync("send.agent.announced.v1", (_, body) => body["agentType"] = AgentType);
-        await Eventually.Until(async () => (await desk.Runs.GetAgentTypesAsync(Token)).Count == 1, BallotDesk.Soon, "the agent", Token);
+        await Eventually.Until(async () => (await desk.Runs.GetAgentTypesAsync(Token)).Count == 1, BallotProcess.Soon, "the agent", Token);
 
         await SendAsync("send.run.submit.v1");
         await ReceiveAsync(events, "receive.run.accepted.v1");
@@ -174,7 +174,7 @@ public sealed class A_program_written_from_the_AsyncAPI_document : IAsyncLifetim
         BasicGetResult? delivery = null;
         await Eventually.Until(
             async () => (delivery = await amqp.BasicGetAsync(queue, autoAck: true, Token)) is not null,
-            BallotDesk.Soon,
+            BallotProcess.Soon,
             operation,
             Token
         );

@@ -14,7 +14,7 @@ public sealed class Dining_agents_on_servers
         var broker = await (await TestServers.Rabbit(ct)).NewVirtualHostAsync(ct);
         var database = await (await TestServers.Postgres(ct)).NewInstallationAsync(ct);
         var rounds = Environment.GetEnvironmentVariable("COORDINATION_DINING_ROUNDS") ?? "2";
-        using var desk = new Desk(tickets: 0);
+        using var desk = new SampleFolder(tickets: 0);
 
         using var sample = SampleProcess.Start(
             "sample",

@@ -20,7 +20,7 @@ namespace Coordination.EndToEnd.Tests.Outside;
 public sealed class Three_agents_and_one_account : IDisposable
 {
     private static readonly string[] Types = ["status", "fees", "compliance"];
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(5);
     private static readonly int Each =
         int.Parse(Environment.GetEnvironmentVariable("COORDINATION_ACCOUNT_CHANGES") ?? "15", CultureInfo.InvariantCulture) / Types.Length;
 
@@ -135,7 +135,7 @@ public sealed class Three_agents_and_one_account : IDisposable
         );
         var ended = new List<RunInfo>();
         foreach (var id in ids)
-            ended.Add(await runs.WaitAsync(id, Patience, Cancel));
+            ended.Add(await runs.WaitAsync(id, MaxWait, Cancel));
         ended.ShouldAllBe(run => run.Status == "completed");
         return [.. ended];
     }

@@ -57,7 +57,7 @@ public abstract partial class ReplayContract
         else
             await AnswerAsync(run, answer);
 
-        (await Fleet.Runs.WaitAsync(run, Messages.Listeners.Patience, Token)).Status.ShouldBe(status);
+        (await Fleet.Runs.WaitAsync(run, Messages.Listeners.MaxWait, Token)).Status.ShouldBe(status);
         string.Join(' ', Acts).ShouldBe(paid);
     }
 

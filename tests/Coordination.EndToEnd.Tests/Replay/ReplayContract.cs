@@ -48,7 +48,7 @@ public abstract partial class ReplayContract
         return what;
     }
 
-    private Task ActsAsync(int count) => Eventually.Until(() => Acts.Count >= count, Listeners.Patience, $"{count} acts", Token);
+    private Task ActsAsync(int count) => Eventually.Until(() => Acts.Count >= count, Listeners.MaxWait, $"{count} acts", Token);
 
     /// <summary>Sends each message once the step is suspended, so that every message causes a replay.</summary>
     private protected async Task ChatAsync(Guid run, params string[] messages)
@@ -70,7 +70,7 @@ public abstract partial class ReplayContract
             async () =>
                 (open = (await Fleet.Runs.GetQuestionsAsync(run, Token)).FirstOrDefault(one => !answered.Contains(one.QuestionId)))
                     is not null,
-            Listeners.Patience,
+            Listeners.MaxWait,
             "a new question",
             Token
         );

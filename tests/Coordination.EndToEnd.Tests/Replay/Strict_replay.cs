@@ -38,7 +38,7 @@ public sealed class Strict_replay(StrictReplayHost host) : ReplayContract(host.F
             result.SetResult("won");
             await Eventually.Until(
                 async () => await blocker.RunAsync(IsBlocking) is true,
-                Messages.Listeners.Patience,
+                Messages.Listeners.MaxWait,
                 "a commit to wait for the journal",
                 Token
             );
@@ -106,7 +106,7 @@ public sealed class Strict_replay(StrictReplayHost host) : ReplayContract(host.F
             },
             cancellationToken: Token
         );
-        var held = await started.Task.WaitAsync(Messages.Listeners.Patience, Token);
+        var held = await started.Task.WaitAsync(Messages.Listeners.MaxWait, Token);
         await Fleet.WaitsAsync(held);
         prompt = "700";
         await Fleet.SendAsync(held, "");

@@ -47,12 +47,12 @@ internal sealed class BackendFleet(string suite, Broker broker, string database,
         SayAsync(string.Join(' ', ["askers", load, $"{steps}", $"{calls}", .. backends]));
 
     /// <summary>Waits until the load has ended or the time is up.</summary>
-    public async Task<LoadResult> EndOfAsync(string load, int steps, TimeSpan patience, CancellationToken ct)
+    public async Task<LoadResult> EndOfAsync(string load, int steps, TimeSpan maxWait, CancellationToken ct)
     {
         var ended = $"run WHERE name = '{load}' AND ended_at IS NOT NULL";
         try
         {
-            await Eventually.Until(async () => await CountAsync(ended, ct) == steps, patience, "the load to end", ct);
+            await Eventually.Until(async () => await CountAsync(ended, ct) == steps, maxWait, "the load to end", ct);
         }
         catch (TimeoutException)
         {

@@ -25,13 +25,13 @@ internal sealed class FallbackScenario(OutageSettings settings, BackendFleet fle
         await fleet.SubmitAsync(Load, steps: 1, calls: 1, "primary", "secondary");
         await Eventually.Until(
             () => kill.HasHappened && fleet.Workers[0].Deaths > 0,
-            settings.Patience,
+            settings.MaxWait,
             "the kill after the fallback's answer",
             ct
         );
         var before = provider.Calls.Select(call => call.Model).ToList();
         await fleet.CompleteAsync(ct);
-        var result = await fleet.EndOfAsync(Load, steps: 1, settings.Patience, ct);
+        var result = await fleet.EndOfAsync(Load, steps: 1, settings.MaxWait, ct);
 
         var again = provider.Calls.Count - before.Count;
         var (reason, detail, outputs) = (

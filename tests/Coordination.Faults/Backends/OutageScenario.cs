@@ -21,7 +21,7 @@ internal sealed class OutageScenario(OutageSettings settings, BackendFleet fleet
     {
         provider.Follow(Answer);
         await fleet.SubmitAsync(Backend, settings.Steps, settings.Calls, Backend);
-        await Eventually.Until(() => fleet.IsOpenAsync(Backend, ct), settings.Patience, "the breaker to open", ct);
+        await Eventually.Until(() => fleet.IsOpenAsync(Backend, ct), settings.MaxWait, "the breaker to open", ct);
         var opened = provider.Now;
 
         await UntilAsync(() => provider.Now > opened + Spread, "the fleet to know");
@@ -40,12 +40,12 @@ internal sealed class OutageScenario(OutageSettings settings, BackendFleet fleet
         }
 
         mayEnd = true;
-        var result = await fleet.EndOfAsync(Backend, settings.Steps, settings.Outage + settings.Patience, ct);
+        var result = await fleet.EndOfAsync(Backend, settings.Steps, settings.Outage + settings.MaxWait, ct);
         found.Require(result.IsComplete, "UPS-06", $"after the outage, {result}");
         found.Require(!await fleet.IsOpenAsync(Backend, ct), "UPS-06", "the breaker has not closed");
         Check(provider.Calls, opened, kills, result);
 
-        Task UntilAsync(Func<bool> condition, string what) => Eventually.Until(condition, settings.Patience, what, ct);
+        Task UntilAsync(Func<bool> condition, string what) => Eventually.Until(condition, settings.MaxWait, what, ct);
 
         async Task RestartAsync()
         {

@@ -26,7 +26,7 @@ public sealed record OutageSettings
     public bool RestartsTwice { get; init; }
 
     /// <summary>How long each wait may take.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(3);
+    public TimeSpan MaxWait { get; init; } = TimeSpan.FromMinutes(3);
 
     public static OutageSettings Short => new();
 

@@ -21,17 +21,17 @@ internal sealed class PauseScenario(OutageSettings settings, BackendFleet fleet,
         );
         // The steps of the other workers must have calls left after the first two seconds.
         await fleet.SubmitAsync(Backend, settings.Steps, Math.Max(settings.Calls, 7), Backend);
-        await Eventually.Until(() => provider.Calls.Any(call => call.Error is not null), settings.Patience, "all workers to call", ct);
+        await Eventually.Until(() => provider.Calls.Any(call => call.Error is not null), settings.MaxWait, "all workers to call", ct);
 
         var refused = provider.Calls.Single(call => call.Error is not null);
         var (length, hasOpened) = (settings.RetryAfter.TotalSeconds, false);
         await Eventually.Until(
             async () => (hasOpened = await fleet.IsOpenAsync(Backend, ct)) || provider.Now > refused.Start + length,
-            settings.Patience,
+            settings.MaxWait,
             "the pause to end",
             ct
         );
-        var result = await fleet.EndOfAsync(Backend, settings.Steps, settings.Patience, ct);
+        var result = await fleet.EndOfAsync(Backend, settings.Steps, settings.MaxWait, ct);
 
         var starts = provider.Calls.Select(call => call.Start - refused.Start).ToList();
         var inPause = starts.Count(start => start >= Spread && start < length);

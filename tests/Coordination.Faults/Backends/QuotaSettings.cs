@@ -23,7 +23,7 @@ public sealed record QuotaSettings
     public double MaxRefused { get; init; } = 0.25;
 
     /// <summary>How long the work may take.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(90);
+    public TimeSpan MaxWait { get; init; } = TimeSpan.FromSeconds(90);
 
     /// <summary>The release whose workers carry the load, with no thresholds; null for today's.</summary>
     public string? Release { get; init; }
@@ -39,6 +39,6 @@ public sealed record QuotaSettings
             Learning = TimeSpan.FromSeconds(20),
             MinUse = 0.85,
             MaxRefused = 0.05,
-            Patience = TimeSpan.FromMinutes(6),
+            MaxWait = TimeSpan.FromMinutes(6),
         };
 }

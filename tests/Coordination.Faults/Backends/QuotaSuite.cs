@@ -29,7 +29,7 @@ public sealed class QuotaSuite(QuotaSettings settings, Action<string> tell)
                 : new TimedReply(Reply.Error(ProviderError.RateLimited), TimeSpan.Zero)
         );
         await fleet.SubmitAsync(Load, settings.Steps, settings.Calls);
-        var result = await fleet.EndOfAsync(Load, settings.Steps, settings.Patience, ct);
+        var result = await fleet.EndOfAsync(Load, settings.Steps, settings.MaxWait, ct);
         var (log, end) = (provider.Calls, provider.Now);
         await provider.SaveAsync(Path.Combine(fleet.Logs, "provider.tsv"), ct);
         return log.Count == 0

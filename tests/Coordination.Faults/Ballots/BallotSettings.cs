@@ -30,7 +30,7 @@ public sealed record BallotSettings
     public int Ballots { get; init; } = 150;
 
     /// <summary>How long it may take after the kills until all is at rest.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(2);
+    public TimeSpan MaxWait { get; init; } = TimeSpan.FromMinutes(2);
 
     /// <summary>Where the report goes; null: artifacts/fault-reports.</summary>
     public string? Reports { get; init; }
@@ -54,7 +54,7 @@ public sealed record BallotSettings
             Points = ["W5"],
             Kills = 6,
             // What is lost does not come.
-            Patience = TimeSpan.FromSeconds(10),
+            MaxWait = TimeSpan.FromSeconds(10),
             Ballots = 0,
         };
 }

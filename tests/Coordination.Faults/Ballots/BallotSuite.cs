@@ -124,7 +124,7 @@ public sealed class BallotSuite(BallotSettings settings, Action<string> tell)
     {
         try
         {
-            await Eventually.Until(condition, settings.Patience, what, ct);
+            await Eventually.Until(condition, settings.MaxWait, what, ct);
             return true;
         }
         catch (TimeoutException)

@@ -27,7 +27,7 @@ public sealed record BudgetSettings
     public TimeSpan Latency { get; init; } = TimeSpan.FromMilliseconds(10);
 
     /// <summary>How long the work may take.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(90);
+    public TimeSpan MaxWait { get; init; } = TimeSpan.FromSeconds(90);
 
     public static BudgetSettings Short => new();
 
@@ -40,6 +40,6 @@ public sealed record BudgetSettings
             Hits = 60,
             Raises = 7,
             Latency = TimeSpan.FromMilliseconds(50),
-            Patience = TimeSpan.FromMinutes(10),
+            MaxWait = TimeSpan.FromMinutes(10),
         };
 }

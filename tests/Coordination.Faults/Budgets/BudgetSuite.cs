@@ -12,7 +12,7 @@ public sealed class BudgetSuite(BudgetSettings settings, Action<string> tell)
 {
     private readonly List<Bill> bills = [];
     private readonly HashSet<(string Id, long Revision)> raised = [];
-    private long mostRunning;
+    private long maxRunning;
 
     public async Task<TreeReport> RunAsync(CancellationToken ct)
     {
@@ -36,7 +36,7 @@ public sealed class BudgetSuite(BudgetSettings settings, Action<string> tell)
                     await RaiseAsync(fleet, provider, ct);
                     return await IsSettledAsync(fleet, ct);
                 },
-                settings.Patience,
+                settings.MaxWait,
                 "all runs to end and all calls to be settled",
                 ct
             );
@@ -122,7 +122,7 @@ public sealed class BudgetSuite(BudgetSettings settings, Action<string> tell)
             "step_claim WHERE state = 'open' AND owner IS NOT NULL AND agent_type IN ('spender', 'delegate')",
             ct
         );
-        mostRunning = Math.Max(mostRunning, running);
+        maxRunning = Math.Max(maxRunning, running);
         return running == 0
             && await fleet.CountAsync("run WHERE ended_at IS NOT NULL", ct) == settings.Spenders + 1
             && await fleet.CountAsync("step_claim WHERE state = 'open'", ct) == 0
@@ -145,7 +145,7 @@ public sealed class BudgetSuite(BudgetSettings settings, Action<string> tell)
 
     private string[] Facts(BudgetFleet fleet, BillingProvider provider, BudgetEvidence evidence) =>
         [
-            $"{settings.Spenders} spenders, up to {mostRunning} at once; {provider.Requests} requests; "
+            $"{settings.Spenders} spenders, up to {maxRunning} at once; {provider.Requests} requests; "
                 + $"killed at {string.Join(", ", BudgetFleet.Failpoints.Select(point => $"{point} {fleet.KillsAt(point)}"))}",
             $"{evidence.States.Count} states of budgets; {evidence.UnusedCharges.Count} charges without an intent; "
                 + $"{evidence.Calls.Count(call => !Agents.IsCovered(call.AgentType))} calls of voters; {Cost.Sum(evidence.Spend.Select(row => row.Cost))}",

@@ -27,13 +27,13 @@ public static class DayChecks
     }
 
     /// <summary>Calls that a frozen worker, and the one that took its work over, may have made both; the target did the same key once.</summary>
-    private const int MostRepeats = 16;
+    private const int MaxRepeats = 16;
 
     /// <summary>A completed run has held and paid once; a cancelled one has given back what it held. What was under way at that moment may have happened.</summary>
     public static IEnumerable<Violation> WhatIsDoneIsDoneOnce(DayEvidence evidence)
     {
         var effects = evidence.Calls.DistinctBy(call => call.Key).ToList();
-        if (evidence.Calls.Count - effects.Count > MostRepeats)
+        if (evidence.Calls.Count - effects.Count > MaxRepeats)
             yield return new Violation("I-6", $"{evidence.Calls.Count - effects.Count} calls were made again");
         var calls = effects.ToLookup(call => (call.RunId, call.StepId, call.Tool));
         var done = evidence.History.Where(line => line.Type == "step-completed").ToLookup(line => (line.RunId, line.StepId));

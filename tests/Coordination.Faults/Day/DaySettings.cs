@@ -12,7 +12,7 @@ public sealed record DaySettings
     public int Window { get; init; } = 60;
 
     /// <summary>How long it may take until all is done after the last of them.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(3);
+    public TimeSpan MaxWait { get; init; } = TimeSpan.FromMinutes(3);
 
     /// <summary>Where the logs go; null: artifacts/fault-reports.</summary>
     public string? Reports { get; init; }
@@ -24,6 +24,6 @@ public sealed record DaySettings
         {
             Each = TimeSpan.FromMinutes(2),
             Window = 400,
-            Patience = TimeSpan.FromMinutes(15),
+            MaxWait = TimeSpan.FromMinutes(15),
         };
 }

@@ -76,7 +76,7 @@ public sealed class DaySuite(DaySettings settings, Action<string> tell)
         await using var outside = await Moment.OfAsync(world.Ledger, ct);
         var evidence = await DayEvidence.ReadAsync(product, outside, ct);
         if (!settled)
-            violations.Add(new Violation("BKP-01", $"not all had ended {settings.Patience} after the last order"));
+            violations.Add(new Violation("BKP-01", $"not all had ended {settings.MaxWait} after the last order"));
         violations.AddRange(DayChecks.Check(evidence));
         var report = new DayReport(evidence, violations, TimeProvider.System.GetUtcNow() - started);
         await File.WriteAllTextAsync(Path.Combine(logs, "..", "report.txt"), report.Summary(), ct);
@@ -122,7 +122,7 @@ public sealed class DaySuite(DaySettings settings, Action<string> tell)
                     await using var open = store.CreateCommand("SELECT count(*) FROM coordination.run WHERE ended_at IS NULL");
                     return (long)(await open.ExecuteScalarAsync(ct))! == 0;
                 },
-                settings.Patience,
+                settings.MaxWait,
                 "all runs to end",
                 ct
             );

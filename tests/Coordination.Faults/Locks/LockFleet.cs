@@ -7,7 +7,7 @@ namespace Coordination.Faults.Locks;
 /// <summary>A client that submits and is never disturbed, the hosts and workers that a suite adds, and the target of their steps.</summary>
 internal sealed class LockFleet : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly List<Slot> slots = [];
     private readonly Broker broker;
@@ -59,7 +59,7 @@ internal sealed class LockFleet : IAsyncDisposable
     }
 
     public Task UntilUpAsync(IEnumerable<Slot> some, CancellationToken ct) =>
-        Eventually.Until(() => client!.IsUp && some.All(slot => slot.Current.IsUp), Patience, $"the processes to start (see {Logs})", ct);
+        Eventually.Until(() => client!.IsUp && some.All(slot => slot.Current.IsUp), MaxWait, $"the processes to start (see {Logs})", ct);
 
     /// <param name="kind">One of the plans of <c>LockWork</c>.</param>
     public async Task<Guid> SubmitAsync(string kind, params string[] names)
@@ -70,7 +70,7 @@ internal sealed class LockFleet : IAsyncDisposable
         return run;
     }
 
-    public Task RetryLettersAsync() => client!.SayAsync("retry letters");
+    public Task RetryDeadLettersAsync() => client!.SayAsync("retry letters");
 
     public Task<long> EndedAsync(CancellationToken ct) => CountAsync("coordination.run WHERE ended_at IS NOT NULL", ct);
 
@@ -78,14 +78,14 @@ internal sealed class LockFleet : IAsyncDisposable
         (await EvidenceReader.RowsAsync(Store, $"SELECT count(*) FROM {rows}", row => row.GetInt64(0), ct))[0];
 
     public Task UntilAnyAsync(string rows, CancellationToken ct) =>
-        Eventually.Until(async () => await CountAsync(rows, ct) > 0, Patience, $"a row in {rows} (see {Logs})", ct);
+        Eventually.Until(async () => await CountAsync(rows, ct) > 0, MaxWait, $"a row in {rows} (see {Logs})", ct);
 
     /// <summary>Waits until every submitted run has ended, and every lock delay.</summary>
     public Task UntilSettledAsync(CancellationToken ct) =>
         Eventually.Until(
             async () =>
                 await EndedAsync(ct) == Submitted && await CountAsync("coordination.lock_request WHERE closed_until IS NOT NULL", ct) == 0,
-            Patience,
+            MaxWait,
             $"all {Submitted} runs to end (see {Logs})",
             ct
         );

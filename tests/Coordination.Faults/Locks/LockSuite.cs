@@ -103,7 +103,7 @@ public sealed class LockSuite(LockSettings settings, Action<string> tell)
         } while (Elapsed < settings.Duration);
 
         if (settings.HasLocks)
-            await Eventually.Until(() => AtL1(fleet, 1).HasHappened, LockFleet.Patience, "a kill at L1", ct);
+            await Eventually.Until(() => AtL1(fleet, 1).HasHappened, LockFleet.MaxWait, "a kill at L1", ct);
 
         Task KillAsync(Slot slot, string fault)
         {
@@ -121,7 +121,7 @@ public sealed class LockSuite(LockSettings settings, Action<string> tell)
             var goal = await fleet.EndedAsync(ct) + OpenRuns;
             await Eventually.Until(
                 async () => await fleet.EndedAsync(ct) >= goal,
-                LockFleet.Patience,
+                LockFleet.MaxWait,
                 $"further runs to end (see {fleet.Logs})",
                 ct
             );
@@ -145,7 +145,7 @@ public sealed class LockSuite(LockSettings settings, Action<string> tell)
                     await FreezeAsync(process, () => UntilReplacedAsync(reads), "freezes of workers");
                 return !settings.HasLocks || await fleet.CountAsync(Refusals, ct) > before;
             },
-            LockFleet.Patience,
+            LockFleet.MaxWait,
             $"the target to refuse a frozen worker (see {fleet.Logs})",
             ct
         );
@@ -157,7 +157,7 @@ public sealed class LockSuite(LockSettings settings, Action<string> tell)
             var unreplaced = $"{reads} AND token = (SELECT highest FROM faults.counter c WHERE c.name = r.name)";
             await Eventually.Until(
                 async () => Elapsed > end || await fleet.CountAsync(unreplaced, ct) == 0,
-                LockFleet.Patience,
+                LockFleet.MaxWait,
                 "a takeover",
                 ct
             );

@@ -5,7 +5,7 @@ using Npgsql;
 namespace Coordination.Faults.Matrix;
 
 /// <summary>Waits until nothing moves any more.</summary>
-internal sealed class MatrixRest(World world, TimeSpan patience)
+internal sealed class MatrixRest(World world, TimeSpan maxWait)
 {
     /// <summary>Until every run has ended or waits for a person; null: it did not come to that.</summary>
     public Task<TimeSpan?> ParkedAsync(CancellationToken ct) =>
@@ -69,7 +69,7 @@ internal sealed class MatrixRest(World world, TimeSpan patience)
                     await using var command = world.Store.CreateCommand(sql);
                     return (bool)(await command.ExecuteScalarAsync(ct))! && await AllKnownAsync(ct) && (also is null || await also());
                 },
-                patience,
+                maxWait,
                 "rest",
                 ct
             );

@@ -51,7 +51,7 @@ public sealed record MatrixSettings
     public TimeSpan Reach { get; init; } = Crashes.DefaultReach;
 
     /// <summary>How long each phase after the kills may take.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(3);
+    public TimeSpan MaxWait { get; init; } = TimeSpan.FromMinutes(3);
 
     /// <summary>Where the report goes; null: artifacts/fault-reports.</summary>
     public string? Reports { get; init; }
@@ -77,7 +77,7 @@ public sealed record MatrixSettings
             // Lost runs fill the feeder's window, and an idle host reaches no further point.
             Reach = bug == "ack-before-commit" ? TimeSpan.FromSeconds(20) : Crashes.DefaultReach,
             // It may well come to no rest.
-            Patience = TimeSpan.FromSeconds(20),
+            MaxWait = TimeSpan.FromSeconds(20),
             Points = bug switch
             {
                 "ack-before-commit" => ["C2"],

@@ -65,7 +65,7 @@ public sealed class MatrixSuite(MatrixSettings settings, Action<string> tell)
         tell($"{crashes.Done.Count} crashes; {ended} of {submitted} runs have ended, {parked} wait for a person");
 
         await fleet.Feeder.SayFromNowOnAsync("stop feeding");
-        var rest = new MatrixRest(world, settings.Patience);
+        var rest = new MatrixRest(world, settings.MaxWait);
         var stuck = await rest.ParkedAsync(ct) is null;
         var doubts = await AnswerAsync(new Doubts(world, sink), fleet, ct);
         if (settings.Earlier is not null)
@@ -125,7 +125,7 @@ public sealed class MatrixSuite(MatrixSettings settings, Action<string> tell)
     {
         try
         {
-            await Eventually.Until(condition, settings.Patience, "enough runs", ct);
+            await Eventually.Until(condition, settings.MaxWait, "enough runs", ct);
             return true;
         }
         catch (TimeoutException)
@@ -139,7 +139,7 @@ public sealed class MatrixSuite(MatrixSettings settings, Action<string> tell)
     {
         var first = await person.LookAsync(ct);
         var left = first;
-        var until = TimeProvider.System.GetUtcNow() + settings.Patience;
+        var until = TimeProvider.System.GetUtcNow() + settings.MaxWait;
         while (left.Any(doubt => doubt.Question is not null) && TimeProvider.System.GetUtcNow() < until)
         {
             foreach (var doubt in left.Where(doubt => doubt.Question is not null))

@@ -21,7 +21,7 @@ public sealed class TakeoverSuite(int effects, TimeSpan lease, Action<string> te
 {
     private const int Lanes = 4;
     private const int Attempts = 3;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     public async Task<IReadOnlyList<Takeover>> RunAsync(IReadOnlyList<TakeoverPoint> points, CancellationToken ct)
     {
@@ -34,7 +34,7 @@ public sealed class TakeoverSuite(int effects, TimeSpan lease, Action<string> te
         await fleet.MigrateAsync(ct);
         await fleet.StartSinkAsync(ct);
         using var host = fleet.Node("host", "host", Of(string.Join(',', Enumerable.Range(0, Lanes).Select(TypeOf))));
-        await Eventually.Until(() => host.IsUp, Patience, "the host to take work", ct);
+        await Eventually.Until(() => host.IsUp, MaxWait, "the host to take work", ct);
         var lanes = Enumerable.Range(0, Lanes).Select(lane => RunLaneAsync(lane));
         return [.. (await Task.WhenAll(lanes)).SelectMany(taken => taken)];
 
@@ -76,25 +76,25 @@ public sealed class TakeoverSuite(int effects, TimeSpan lease, Action<string> te
             ["COORD_FAILPOINT_LOG"] = hit,
         };
         using var first = scene.Fleet.Node($"{name}first", "worker", armed);
-        await Eventually.Until(() => first.IsUp, Patience, "the first worker to take work", ct);
+        await Eventually.Until(() => first.IsUp, MaxWait, "the first worker to take work", ct);
         await scene.Host.SayAsync($"submit {JsonSerializer.Serialize(new { runId = run, agentType = type, count = effects })}");
         await Eventually.Until(
             async () => await scene.AskAsync<long>("SELECT count(*) FROM coordination.run WHERE run_id = $1", run, ct) == 1,
-            Patience,
+            MaxWait,
             "the host to know the run",
             ct
         );
-        await Eventually.Until(async () => await ClaimsAsync() > 0, Patience, "the first worker to claim the step", ct);
+        await Eventually.Until(async () => await ClaimsAsync() > 0, MaxWait, "the first worker to claim the step", ct);
         var claims = await ClaimsAsync();
         using var second = scene.Fleet.Node($"{name}second", "worker", Of(type));
-        await Eventually.Until(() => second.IsUp, Patience, "the second worker to take work", ct);
+        await Eventually.Until(() => second.IsUp, MaxWait, "the second worker to take work", ct);
 
         var isTaken = await ClaimsAsync() > claims;
         await second.SayAsync("send");
         await first.SayAsync("send");
         await Eventually.Until(
             async () => await scene.AskAsync<DateTime?>("SELECT ended_at FROM coordination.run WHERE run_id = $1", run, ct) is not null,
-            Patience,
+            MaxWait,
             $"the run to end, whose first worker ends at effect {point.Effect}",
             ct
         );

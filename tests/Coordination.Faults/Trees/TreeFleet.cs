@@ -76,7 +76,7 @@ internal sealed class TreeFleet : IAsyncDisposable
         );
 
     /// <summary>Returns when every run has ended; false when that takes too long.</summary>
-    public async Task<bool> EndsAsync(CancellationToken ct) => await new MatrixRest(World, settings.Patience).ParkedAsync(ct) is not null;
+    public async Task<bool> EndsAsync(CancellationToken ct) => await new MatrixRest(World, settings.MaxWait).ParkedAsync(ct) is not null;
 
     /// <summary>Calls that the sink has received after a moment of this machine's clock, by their keys.</summary>
     public Task<List<string>> CallsSinceAsync(DateTimeOffset at, CancellationToken ct) =>

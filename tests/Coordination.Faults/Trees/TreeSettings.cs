@@ -27,7 +27,7 @@ public sealed record TreeSettings
     public TimeSpan Lease { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>How long it may take until all has ended.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(1);
+    public TimeSpan MaxWait { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Where the logs go; null: artifacts/fault-reports.</summary>
     public string? Reports { get; init; }
@@ -39,7 +39,7 @@ public sealed record TreeSettings
         {
             Kills = 15,
             AtMessages = true,
-            Patience = TimeSpan.FromMinutes(3),
+            MaxWait = TimeSpan.FromMinutes(3),
         };
 
     /// <summary>Runs of one step that calls nobody, under a lease that outlives a frozen worker.</summary>

@@ -9,7 +9,7 @@ namespace Coordination.Faults.Versions;
 public static class EarlierSpender
 {
     private const string AgentType = "errands";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     /// <summary>Runs one step, and returns the rows of <c>coord_v1_spend</c> once the host has settled them. Each call reports 11 tokens and has no price.</summary>
     /// <param name="program">The worker's node program.</param>
@@ -34,7 +34,7 @@ public static class EarlierSpender
         var errands = new Dictionary<string, string> { ["FAULTS_ERRANDS"] = AgentType };
         using var host = fleet.Node("host", "host", errands);
         using var worker = fleet.Node("worker", "worker", errands);
-        await Eventually.Until(() => host.IsUp && worker.IsUp, Patience, "the host and the worker to start", ct);
+        await Eventually.Until(() => host.IsUp && worker.IsUp, MaxWait, "the host and the worker to start", ct);
 
         await worker.SayAsync("send");
         // Every third errand is a model call.
@@ -43,7 +43,7 @@ public static class EarlierSpender
             "SELECT 1 FROM coordination.run WHERE ended_at IS NOT NULL AND NOT EXISTS (SELECT FROM coordination.spend WHERE NOT settled)";
         await Eventually.Until(
             async () => (await EvidenceReader.RowsAsync(world.Store, Settled, _ => true, ct)).Count > 0,
-            Patience,
+            MaxWait,
             "the run to end and its calls to be settled",
             ct
         );

@@ -93,7 +93,7 @@ internal sealed class Case : IDisposable
 
                 return (run = await runs.GetAsync(RunId)) is { IsTerminal: true };
             },
-            Installation.Patience,
+            Installation.MaxWait,
             $"the end of {effectClass} at {Moment}"
         );
 

@@ -9,7 +9,7 @@ namespace Coordination.Gateway.Tests.Conformance;
 /// <summary>A host on PostgreSQL and RabbitMQ, and gateways as processes. Its cases run side by side in one program, so one fault meets them all.</summary>
 internal sealed class Installation(Sdk sdk, IHost host, Uri broker, string database) : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     private static readonly string[] Tool = ["dotnet", Path.Combine(AppContext.BaseDirectory, "coordination.dll")];
 
@@ -115,5 +115,5 @@ internal sealed class Installation(Sdk sdk, IHost host, Uri broker, string datab
         host.Dispose();
     }
 
-    private static Task UntilAsync(Func<Task<bool>> condition, string what) => Eventually.Until(condition, Patience, what);
+    private static Task UntilAsync(Func<Task<bool>> condition, string what) => Eventually.Until(condition, MaxWait, what);
 }

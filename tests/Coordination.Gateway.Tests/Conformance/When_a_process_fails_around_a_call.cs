@@ -65,7 +65,7 @@ public sealed class When_a_process_fails_around_a_call
         await installation.ReachAsync(Moments, NoTimeout);
 
         await Child.SignalAsync(isProgram ? installation.Cases[0].ProgramId : gateway.Id, "TERM");
-        await Eventually.Until(() => gateway.Output.Contains("attempts may finish"), Installation.Patience, "the gateway to drain");
+        await Eventually.Until(() => gateway.Output.Contains("attempts may finish"), Installation.MaxWait, "the gateway to drain");
         installation.Cases.ForEach(one => one.Release());
 
         (await gateway.ExitCodeAsync()).ShouldBe(0);

@@ -206,7 +206,7 @@ internal sealed class ScriptAgent([FromKeyedServices("mail")] PinnedServer mail,
         try
         {
             var message = await context.WithTimeoutAsync(
-                "patience",
+                "maxWait",
                 Hour,
                 limit => context.ReceiveAsync<string>("note", 2 * Hour, limit),
                 token

@@ -138,7 +138,7 @@ internal sealed class Trial(int seed, Hops hops)
             Replay = () =>
                 new ReplaySettings
                 {
-                    Patience = TimeSpan.FromMilliseconds(hops == Hops.Named ? 2_000 : 300 * (1 + holds)),
+                    MaxWait = TimeSpan.FromMilliseconds(hops == Hops.Named ? 2_000 : 300 * (1 + holds)),
                     IsTransient = error => StepBackoff.BackoffIn(error) is not null,
                     QuietTime = length => quietTimes.Of(Guid.Empty, "", length),
                     LateCall = (length, quiet) => quietTimes.LateCall(Guid.Empty, "", length, quiet),

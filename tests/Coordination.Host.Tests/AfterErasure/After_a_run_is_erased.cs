@@ -12,7 +12,7 @@ namespace Coordination.Host.Tests.AfterErasure;
 
 public abstract class After_a_run_is_erased(Payments host)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(15);
     private static readonly string[] Tables =
     [
         "run",
@@ -43,7 +43,7 @@ public abstract class After_a_run_is_erased(Payments host)
         var info = await EndAsync(run);
         (info.Status, info.ErasedAt.HasValue).ShouldBe((RunInfo.Completed, true));
         Should.Throw<InvalidOperationException>(() => info.Output<string>("pay")).Message.ShouldContain("was erased");
-        (await Should.ThrowAsync<RunFailure>(() => runs.WaitAsync(new RunHandle<string>(run), Patience, Cancel))).Message.ShouldContain(
+        (await Should.ThrowAsync<RunFailure>(() => runs.WaitAsync(new RunHandle<string>(run), MaxWait, Cancel))).Message.ShouldContain(
             "was erased"
         );
         (await runs.WatchAsync(run, cancellationToken: Cancel).LastAsync(Cancel)).ErasedAt.ShouldBe(info.ErasedAt);
@@ -236,11 +236,11 @@ public abstract class After_a_run_is_erased(Payments host)
 
     /// <summary>Erasure is refused until the run's last events have left the outbox.</summary>
     internal static Task EraseAsync(IUnitOfWorkFactory units, Guid run) =>
-        Eventually.Until(async () => (await new Eraser(units).EraseAsync(run, Cancel)).Refusal is null, Patience, "the erasure", Cancel);
+        Eventually.Until(async () => (await new Eraser(units).EraseAsync(run, Cancel)).Refusal is null, MaxWait, "the erasure", Cancel);
 
     private RunPlan PlanOf(string note = "") => Plan.Named("payment").Step("pay", "payer", new Payments.Order(name, note)).Build();
 
-    private Task<RunInfo> EndAsync(Guid run) => runs.WaitAsync(run, Patience, Cancel);
+    private Task<RunInfo> EndAsync(Guid run) => runs.WaitAsync(run, MaxWait, Cancel);
 
     private async Task<Guid> ErasedAsync(string note = "", bool isDeleted = false)
     {
@@ -288,7 +288,7 @@ public abstract class After_a_run_is_erased(Payments host)
                         .Count(line => line.Contains($"{run}", StringComparison.Ordinal) && line.Contains(text, StringComparison.Ordinal))
                         >= times
                 ),
-            Patience,
+            MaxWait,
             $"{times} lines with '{text}'",
             Cancel
         );

@@ -103,7 +103,9 @@ public sealed partial class Every_command_and_route(WatchedInstallation site) : 
         await ChangeAsync($"runs undo {mailing} --by-hand one");
         await ChangeAsync($"effects resolve {mailing} {await site.EffectKeyAsync(mailing)} happened");
         await ChangeAsync($"runs undo {refunding} --by-hand one");
-        await site.AwaitRowAsync($"SELECT 1 FROM coordination.coord_v1_steps WHERE run_id = '{refunding}' AND status = 'compensated'");
+        await site.AwaitRowAsync(
+            $"SELECT 1 FROM coordination.run_history WHERE run_id = '{refunding}' AND type = '{Sagas.Runs.HistoryEvents.StepReversed}'"
+        );
         await ChangeAsync($"effects release {refunding} {await site.EffectKeyAsync(refunding)} --note repaid");
         await ChangeAsync($"runs again {mailing} --force");
         await ChangeAsync($"runs erase {asking} --yes --note asked");

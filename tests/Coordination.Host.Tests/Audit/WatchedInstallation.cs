@@ -58,7 +58,7 @@ public sealed class WatchedInstallation : Application
             coordination => coordination.UseRabbitMq(broker).UsePostgres(direct),
             services => services.AddAgent<Proposer>("proposer").AddAgent<Echo>("echo").AddAgent<Refunder>("refunder")
         );
-        await Eventually.Until(async () => (await Runs.GetAgentTypesAsync(Cancel)).Count == 9, Patience, "the agent types", Cancel);
+        await Eventually.Until(async () => (await Runs.GetAgentTypesAsync(Cancel)).Count == 9, MaxWait, "the agent types", Cancel);
         await StartWebAsync();
     }
 
@@ -78,7 +78,7 @@ public sealed class WatchedInstallation : Application
     public async Task<string> AwaitRowAsync(string sql)
     {
         string? value = null;
-        await Eventually.Until(async () => (value = await ScalarAsync(sql)) is not null, Patience, sql, Cancel);
+        await Eventually.Until(async () => (value = await ScalarAsync(sql)) is not null, MaxWait, sql, Cancel);
         return value!;
     }
 

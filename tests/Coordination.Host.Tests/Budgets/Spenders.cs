@@ -11,7 +11,7 @@ namespace Coordination.Host.Tests.Budgets;
 /// <summary>A host with the agent types <c>writer</c> and <c>editor</c>. A call of the model <c>paid</c> costs $1, at an imported price.</summary>
 public sealed class Spenders : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private IHost host = null!;
 
     public string Database { get; private set; } = "";
@@ -34,7 +34,7 @@ public sealed class Spenders : IAsyncLifetime
         builder.Services.AddAgent<Spender>("writer").AddAgent<Spender>("editor");
         host = builder.Build();
         await host.StartAsync(Cancel);
-        await Eventually.Until(async () => (await Runs.GetAgentTypesAsync(Cancel)).Count == 2, Patience, "the agent types", Cancel);
+        await Eventually.Until(async () => (await Runs.GetAgentTypesAsync(Cancel)).Count == 2, MaxWait, "the agent types", Cancel);
     }
 
     public async ValueTask DisposeAsync()
@@ -60,7 +60,7 @@ public sealed class Spenders : IAsyncLifetime
         var printed = "";
         await Eventually.Until(
             async () => (printed = (await DoAsync(line)).Out).Contains(text),
-            Patience,
+            MaxWait,
             $"`{line}` to print {text}",
             Cancel
         );
@@ -70,7 +70,7 @@ public sealed class Spenders : IAsyncLifetime
     public Task ImportAsync(string model) =>
         DoAsync("prices import -", $$"""{ "{{model}}": { "input_cost_per_token": 1e-06, "output_cost_per_token": 0.00999 } }""");
 
-    public async Task<string> EndAsync(Guid run) => (await Runs.WaitAsync(run, Patience, Cancel)).Status;
+    public async Task<string> EndAsync(Guid run) => (await Runs.WaitAsync(run, MaxWait, Cancel)).Status;
 
     public sealed record Job(int Calls, string Model = "paid", int ChildCalls = 0);
 

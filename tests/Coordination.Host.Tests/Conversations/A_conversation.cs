@@ -10,7 +10,7 @@ namespace Coordination.Host.Tests.Conversations;
 
 public abstract class A_conversation(ScribeApplication app)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private readonly string key = $"customer '{Guid.NewGuid()}' ü";
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -45,7 +45,7 @@ public abstract class A_conversation(ScribeApplication app)
             .SendAsync(new("rejected"), "rejected", null, Token);
         var last = await SendAsync("b");
         await Runs.CancelAsync(queued, "ana", cancellationToken: Token);
-        await Runs.WaitAsync(queued.RunId, Patience, Token);
+        await Runs.WaitAsync(queued.RunId, MaxWait, Token);
         (await TurnsAsync())[3].Status.ShouldBe(TurnStatus.Queued);
         await Runs.CancelAsync(waiting, "ana", cancellationToken: Token);
 
@@ -67,7 +67,7 @@ public abstract class A_conversation(ScribeApplication app)
         await Runs.SendAsync(waiting, "go", "", null, Token);
 
         (await ReplyAsync(last)).ShouldBe("1:a");
-        (await DeadlineAsync()).ShouldBe((await TurnsAsync())[0].EndedAt!.Value.AddHours(1), Patience);
+        (await DeadlineAsync()).ShouldBe((await TurnsAsync())[0].EndedAt!.Value.AddHours(1), MaxWait);
 
         async Task<DateTimeOffset> DeadlineAsync() =>
             (
@@ -152,9 +152,9 @@ public abstract class A_conversation(ScribeApplication app)
 
         (await Chat.DeleteAsync(Token), await Chat.DeleteAsync(Token)).ShouldBe((true, false));
 
-        (await Runs.WaitAsync(open[1], Patience, Token)).Status.ShouldBe("cancelled");
+        (await Runs.WaitAsync(open[1], MaxWait, Token)).Status.ShouldBe("cancelled");
         // A worker that loads the history before the cancellation arrives fails the turn.
-        (await Runs.WaitAsync(open[0], Patience, Token)).Status.ShouldBeOneOf("cancelled", "failed");
+        (await Runs.WaitAsync(open[0], MaxWait, Token)).Status.ShouldBeOneOf("cancelled", "failed");
         (await TextsAsync($"SELECT input AS text FROM coordination.conversation_turn WHERE run_id {open:in}")).ShouldBeEmpty();
         (await ReplyAsync(await SendAsync("c", id: "b"))).ShouldBe("1:c");
     }
@@ -168,7 +168,7 @@ public abstract class A_conversation(ScribeApplication app)
             await StoreWithoutSubmissionAsync()
         );
         var last = await SendAsync("a");
-        await Eventually.Until(async () => await Runs.GetAsync(last, Token) is not null, Patience, "the run", Token);
+        await Eventually.Until(async () => await Runs.GetAsync(last, Token) is not null, MaxWait, "the run", Token);
         await ExecuteAsync(
             $"""
             INSERT INTO coordination.dead_letter (direction, endpoint, reason, detail, parked_at, attempts, message_id, group_id,
@@ -181,7 +181,7 @@ public abstract class A_conversation(ScribeApplication app)
         await ExecuteAsync($"UPDATE coordination.conversation_turn SET sent_at = {DateTimeOffset.UnixEpoch} WHERE run_id = {lost}");
         await SweepAsync();
         (await StatusesAsync()).ShouldBe("Rejected Expired Running Queued");
-        (await Runs.WaitAsync(lost, Patience, Token)).Status.ShouldBe(RunInfo.Expired);
+        (await Runs.WaitAsync(lost, MaxWait, Token)).Status.ShouldBe(RunInfo.Expired);
 
         await using (var work = Units.Create())
         {
@@ -222,7 +222,7 @@ public abstract class A_conversation(ScribeApplication app)
         (await ReplyAsync(next)).ShouldBe("1:b");
         (await StatusesAsync()).ShouldBe("Cancelled Completed");
         (await SendAsync("a")).RunId.ShouldBe(lost);
-        (await Runs.WaitAsync(lost, Patience, Token)).Status.ShouldBe(RunInfo.Cancelled);
+        (await Runs.WaitAsync(lost, MaxWait, Token)).Status.ShouldBe(RunInfo.Cancelled);
     }
 
     [Fact]
@@ -256,9 +256,9 @@ public abstract class A_conversation(ScribeApplication app)
     public async Task Refuses_both_kinds_of_rerun()
     {
         Guid failed = await SendAsync("fail");
-        await Runs.WaitAsync(failed, Patience, Token);
+        await Runs.WaitAsync(failed, MaxWait, Token);
 
-        (await Runs.WaitAsync(await Runs.RunAgainAsync(failed, "scribe", null, Token), Patience, Token)).Status.ShouldBe("rejected");
+        (await Runs.WaitAsync(await Runs.RunAgainAsync(failed, "scribe", null, Token), MaxWait, Token)).Status.ShouldBe("rejected");
         await using var work = Units.Create();
         (await Should.ThrowAsync<ArgumentException>(() => Runs.SubmitAgainAsync(work, failed, "ana", Token))).Message.ShouldContain(
             "is a turn"
@@ -269,13 +269,13 @@ public abstract class A_conversation(ScribeApplication app)
     public async Task Gets_the_message_of_a_replayed_step_once_and_not_as_a_child_run()
     {
         var sender = await Runs.SubmitAsync(new AgentContract<Scribe.Line, Guid>("conversation"), new(key), cancellationToken: Token);
-        await Eventually.Until(async () => await Runs.GetQuestionsAsync(sender, Token) is [_], Patience, "the question", Token);
+        await Eventually.Until(async () => await Runs.GetQuestionsAsync(sender, Token) is [_], MaxWait, "the question", Token);
         var turn = (await TurnsAsync()).ShouldHaveSingleItem().RunId;
         await ReplyAsync(new(turn));
         await Chat.DeleteAsync(Token);
         await Runs.AnswerAsync(sender, "conversation", "go", true, "ana", Token);
 
-        (await Runs.WaitAsync(sender, Patience, Token)).Value.ShouldBe(turn);
+        (await Runs.WaitAsync(sender, MaxWait, Token)).Value.ShouldBe(turn);
         (await TurnsAsync()).ShouldBeEmpty();
         (await TextsAsync($"SELECT parent_step_id AS text FROM coordination.run WHERE run_id = {turn}")).ShouldBe([null]);
     }
@@ -283,7 +283,7 @@ public abstract class A_conversation(ScribeApplication app)
     private Task<RunHandle<string>> SendAsync(string text, Action<PlanBuilder>? plan = null, string? id = null) =>
         Runs.Conversation(Scribe.Contract, key, plan: plan).SendAsync(new(text), id ?? text, null, Token);
 
-    private async Task<string> ReplyAsync(RunHandle<string> turn) => (await Runs.WaitAsync(turn, Patience, Token)).Value;
+    private async Task<string> ReplyAsync(RunHandle<string> turn) => (await Runs.WaitAsync(turn, MaxWait, Token)).Value;
 
     private Task<IReadOnlyList<ConversationTurn<Scribe.Line, string>>> TurnsAsync() => Chat.GetTurnsAsync(cancellationToken: Token);
 
@@ -298,7 +298,7 @@ public abstract class A_conversation(ScribeApplication app)
     private async Task AdmittedAsync()
     {
         foreach (var turn in await TurnsAsync())
-            await Eventually.Until(async () => await Runs.GetAsync(turn.RunId, Token) is not null, Patience, "the run", Token);
+            await Eventually.Until(async () => await Runs.GetAsync(turn.RunId, Token) is not null, MaxWait, "the run", Token);
     }
 
     private Task<Guid> StoreWithoutSubmissionAsync(string? text = null) => Scribe.LoseAsync(Units, key, text ?? $"{Guid.NewGuid()}", Token);

@@ -11,7 +11,7 @@ namespace Coordination.Host.Tests.Conversations;
 public abstract class A_message_with_options(ScribeApplication app)
 {
     private const string Interrupted = "assistant: [This turn was interrupted by a later message before its reply.]";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private readonly string customer = $"{Guid.NewGuid()}";
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -58,7 +58,7 @@ public abstract class A_message_with_options(ScribeApplication app)
         else
         {
             await SendAsync(words);
-            await app.Resolve<Teller.Bank>().Blocked(customer).Task.WaitAsync(Patience, Token);
+            await app.Resolve<Teller.Bank>().Blocked(customer).Task.WaitAsync(MaxWait, Token);
         }
 
         (await ReplyAsync(await SendAsync("read", WhenBusy.Interrupt))).ShouldBe($"user: Please refund 900.\n{Interrupted}");
@@ -82,7 +82,7 @@ public abstract class A_message_with_options(ScribeApplication app)
             .SendAsync(new("b"), "b", new() { WhenBusy = WhenBusy.Interrupt }, Token);
 
         (await ReplyAsync(next)).ShouldStartWith($"1:{ActMessages.Withheld},");
-        (await Runs.WaitAsync(lost, Patience, Token)).Status.ShouldBe("cancelled");
+        (await Runs.WaitAsync(lost, MaxWait, Token)).Status.ShouldBe("cancelled");
     }
 
     [Fact]
@@ -93,12 +93,12 @@ public abstract class A_message_with_options(ScribeApplication app)
         await Scribe.LoseAsync(Units, customer, "late", Token);
         var last = await Scribe.LoseAsync(Units, customer, "b", WhenBusy.Interrupt, Token);
         var late = await chat.SendAsync(new("late"), "late", null, Token);
-        await Eventually.Until(async () => await Runs.GetAsync(late, Token) is not null, Patience, "the late run", Token);
+        await Eventually.Until(async () => await Runs.GetAsync(late, Token) is not null, MaxWait, "the late run", Token);
         await chat.SendAsync(new("b"), "b", null, Token);
 
         await app.Resolve<WaitSweep>().SweepAsync(Token);
 
-        (await Runs.WaitAsync(last, Patience, Token)).Status.ShouldBe("completed");
+        (await Runs.WaitAsync(last, MaxWait, Token)).Status.ShouldBe("completed");
         (await chat.GetTurnsAsync(cancellationToken: Token))
             .Select(turn => $"{turn.Status}")
             .ShouldBe(["Cancelled", "Cancelled", "Completed"]);
@@ -177,7 +177,7 @@ public abstract class A_message_with_options(ScribeApplication app)
         await ReplyAsync(await BuyAsync("1", new() { Usd = 1.5m }));
         var held = await BuyAsync("2", budget: null);
         var id = await BudgetIdAsync();
-        await Eventually.Until(async () => await Budgets.FindAsync(id, Token) is { HeldSteps: 1 }, Patience, "the hold", Token);
+        await Eventually.Until(async () => await Budgets.FindAsync(id, Token) is { HeldSteps: 1 }, MaxWait, "the hold", Token);
 
         await Budgets.RaiseAsync(id, "ana", usd: 2m, cancellationToken: Token);
         await ReplyAsync(held);
@@ -185,7 +185,7 @@ public abstract class A_message_with_options(ScribeApplication app)
         (await Budgets.FindAsync(id, Token))!.LimitUsd.ShouldBe(3.5m);
 
         var failed = await BuyAsync("4", new() { Usd = 2m, WhenUsedUp = "fail" });
-        (await Runs.WaitAsync(failed.RunId, Patience, Token)).Reason.ShouldBe("BUDGET_EXCEEDED");
+        (await Runs.WaitAsync(failed.RunId, MaxWait, Token)).Reason.ShouldBe("BUDGET_EXCEEDED");
         await Chat.DeleteAsync(Token);
         (await Budgets.FindAsync(id, Token)).ShouldBeNull();
     }
@@ -243,7 +243,7 @@ public abstract class A_message_with_options(ScribeApplication app)
     }
 
     private async Task QuestionAsync(Guid run) =>
-        await Eventually.Until(async () => await Runs.GetQuestionsAsync(run, Token) is [_], Patience, "the question", Token);
+        await Eventually.Until(async () => await Runs.GetQuestionsAsync(run, Token) is [_], MaxWait, "the question", Token);
 
     private async Task<string> AnswerAsync(RunHandle<string> run)
     {
@@ -253,7 +253,7 @@ public abstract class A_message_with_options(ScribeApplication app)
         return await ReplyAsync(run);
     }
 
-    private async Task<string> ReplyAsync(RunHandle<string> run) => (await Runs.WaitAsync(run, Patience, Token)).Value;
+    private async Task<string> ReplyAsync(RunHandle<string> run) => (await Runs.WaitAsync(run, MaxWait, Token)).Value;
 
     private async Task<string> StatusesAsync() =>
         string.Join(' ', (await Chat.GetTurnsAsync(cancellationToken: Token)).Select(turn => turn.Status));

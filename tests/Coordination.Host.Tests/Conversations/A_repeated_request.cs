@@ -7,7 +7,7 @@ namespace Coordination.Host.Tests.Conversations;
 
 public abstract class A_repeated_request(ScribeApplication app)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private readonly string customer = $"{Guid.NewGuid()}";
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -37,13 +37,13 @@ public abstract class A_repeated_request(ScribeApplication app)
     {
         var options = new SubmitOptions { IdempotencyKey = customer };
         var rejected = await Runs.SubmitAsync(Teller.Contract, new(customer, "pay", 900), options, plan => plan.UndoneBy("teller"), Token);
-        (await Runs.WaitAsync(rejected.RunId, Patience, Token)).Status.ShouldBe(RunInfo.Rejected);
+        (await Runs.WaitAsync(rejected.RunId, MaxWait, Token)).Status.ShouldBe(RunInfo.Rejected);
 
         var accepted = await Runs.SubmitAsync(Teller.Contract, new(customer, "pay", 5000), options, null, Token);
 
         accepted.ShouldBe(rejected);
-        (await Runs.WaitAsync(accepted, Patience, Token)).Value.ShouldBe("5000");
-        await Should.ThrowAsync<InvalidOperationException>(() => Runs.WaitAsync(rejected, Patience, Token));
+        (await Runs.WaitAsync(accepted, MaxWait, Token)).Value.ShouldBe("5000");
+        await Should.ThrowAsync<InvalidOperationException>(() => Runs.WaitAsync(rejected, MaxWait, Token));
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public abstract class A_repeated_request(ScribeApplication app)
         async Task<(Guid Turn, string Submitted)> SendAsync(RunClient runs)
         {
             var turn = await runs.Conversation(Teller.Contract, customer).SendAsync(new(customer, "submit", 900), "m2", null, Token);
-            return (turn, (await runs.WaitAsync(turn, Patience, Token)).Value);
+            return (turn, (await runs.WaitAsync(turn, MaxWait, Token)).Value);
         }
     }
 
@@ -120,7 +120,7 @@ public abstract class A_repeated_request(ScribeApplication app)
     public async Task Is_refused_after_its_erasure_was_applied_to_a_database_that_never_had_it()
     {
         var options = new SubmitOptions { IdempotencyKey = customer, Labels = [new("customer", customer)] };
-        await Runs.WaitAsync(await Runs.SubmitAsync(Teller.Contract, new(customer, "pay"), options, null, Token), Patience, Token);
+        await Runs.WaitAsync(await Runs.SubmitAsync(Teller.Contract, new(customer, "pay"), options, null, Token), MaxWait, Token);
         await PayAsync("m1", 900);
         await app.Resolve<ErasureClient>().EraseLabelAsync("customer", customer, null, Token);
         await using var restored = new ScribeApplication.Embedded();
@@ -133,7 +133,7 @@ public abstract class A_repeated_request(ScribeApplication app)
             runs.Conversation(Teller.Contract, customer).SendAsync(new(customer, "pay", 1), "m1", null, Token)
         );
         var again = await runs.SubmitAsync(Teller.Contract, new(customer, "pay"), options, null, Token);
-        (await runs.WaitAsync(again.RunId, Patience, Token)).Status.ShouldBe(RunInfo.Rejected);
+        (await runs.WaitAsync(again.RunId, MaxWait, Token)).Status.ShouldBe(RunInfo.Rejected);
     }
 
     [Theory]
@@ -144,12 +144,12 @@ public abstract class A_repeated_request(ScribeApplication app)
     public async Task Is_the_same_turn_after_its_type_has_got_optional_members(bool hasRandomId, bool isDeleted)
     {
         Guid first = await Runs.Conversation(Scribe.Contract, customer).SendAsync(new("hello"), "m1", null, Token);
-        await Runs.WaitAsync(first, Patience, Token);
+        await Runs.WaitAsync(first, MaxWait, Token);
         if (hasRandomId)
         {
             // As release 0.4 has stored it.
             var other = await Runs.SubmitAsync(Teller.Contract, new(customer, ""), null, null, Token);
-            await Runs.WaitAsync(other, Patience, Token);
+            await Runs.WaitAsync(other, MaxWait, Token);
             await Units.ExecuteAsync($"UPDATE coordination.conversation_turn SET run_id = {other.RunId} WHERE run_id = {first}", Token);
             first = other;
         }
@@ -175,7 +175,7 @@ public abstract class A_repeated_request(ScribeApplication app)
     private async Task<Guid> PayAsync(string id, int cents, string words = "pay")
     {
         var turn = await Chat.SendAsync(new(customer, words, cents), id, new() { Labels = [new("customer", customer)] }, Token);
-        await Runs.WaitAsync(turn, Patience, Token);
+        await Runs.WaitAsync(turn, MaxWait, Token);
         return turn;
     }
 
@@ -185,7 +185,7 @@ public abstract class A_repeated_request(ScribeApplication app)
         try
         {
             var run = await Runs.SubmitAsync(plan, new() { IdempotencyKey = $"{customer} {key}" }, Token);
-            return (await Runs.WaitAsync(run, Patience, Token)).Output<string>("pay");
+            return (await Runs.WaitAsync(run, MaxWait, Token)).Output<string>("pay");
         }
         catch (InvalidOperationException refused) when (refused.Message.Contains("another plan or input", StringComparison.Ordinal))
         {

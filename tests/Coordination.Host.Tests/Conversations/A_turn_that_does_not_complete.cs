@@ -5,7 +5,7 @@ namespace Coordination.Host.Tests.Conversations;
 
 public abstract class A_turn_that_does_not_complete(ScribeApplication app)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private readonly string customer = $"{Guid.NewGuid()}";
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -22,7 +22,7 @@ public abstract class A_turn_that_does_not_complete(ScribeApplication app)
             "result: The call was made.",
             """assistant: [This turn failed before its reply. These calls were not reversed: refund {"cents":900} (done).]""",
         ]);
-        var failure = await Should.ThrowAsync<RunFailure>(() => Runs.WaitAsync(failed, Patience, Token));
+        var failure = await Should.ThrowAsync<RunFailure>(() => Runs.WaitAsync(failed, MaxWait, Token));
         failure.Run.StandingActs.ShouldBe(["teller: refund@1 (done)"]);
         failure.Message.ShouldContain("refund@1 (done)");
     }
@@ -31,7 +31,7 @@ public abstract class A_turn_that_does_not_complete(ScribeApplication app)
     public async Task Leaves_an_effect_in_doubt_and_its_input_if_it_is_cancelled_before_it_has_worded_the_message()
     {
         var turn = await SendAsync("pay mail");
-        await Eventually.Until(async () => await Runs.GetQuestionsAsync(turn, Token) is [_], Patience, "the question", Token);
+        await Eventually.Until(async () => await Runs.GetQuestionsAsync(turn, Token) is [_], MaxWait, "the question", Token);
         await Runs.CancelAsync(turn, "ana", cancellationToken: Token);
 
         var history = await HistoryAsync();
@@ -54,7 +54,7 @@ public abstract class A_turn_that_does_not_complete(ScribeApplication app)
         history[^2].ShouldContain("cashier: refund@1 (done)");
         await Eventually.Until(
             async () => (await Runs.GetAsync(turn, Token))!.StandingActs.Count == 2,
-            Patience,
+            MaxWait,
             "the detached run's acceptance",
             Token
         );
@@ -87,7 +87,7 @@ public abstract class A_turn_that_does_not_complete(ScribeApplication app)
         Runs.Conversation(Teller.Contract, customer).SendAsync(new(customer, words, 900), words, null, Token);
 
     private async Task<string[]> HistoryAsync() =>
-        (await Runs.WaitAsync(await SendAsync("read"), Patience, Token)).Value.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        (await Runs.WaitAsync(await SendAsync("read"), MaxWait, Token)).Value.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 }
 
 public sealed class A_turn_that_does_not_complete_on_SQLite(ScribeApplication.Embedded app)

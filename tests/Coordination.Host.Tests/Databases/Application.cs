@@ -17,7 +17,7 @@ namespace Coordination.Host.Tests.Databases;
 /// </summary>
 public abstract class Application : IAsyncLifetime
 {
-    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    protected static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private static readonly string[] Voters = ["refund-a", "refund-b", "fraud-desk"];
     private IHost? host;
 
@@ -49,7 +49,7 @@ public abstract class Application : IAsyncLifetime
     public async Task<Guid> WaitingAsync(string agent)
     {
         var run = await SubmitAsync(agent);
-        await Eventually.Until(async () => (await Runs.GetQuestionsAsync(run, Cancel)).Count == 1, Patience, "the question", Cancel);
+        await Eventually.Until(async () => (await Runs.GetQuestionsAsync(run, Cancel)).Count == 1, MaxWait, "the question", Cancel);
         return run;
     }
 
@@ -69,14 +69,14 @@ public abstract class Application : IAsyncLifetime
         IReadOnlyList<BallotInfo> waiting = [];
         await Eventually.Until(
             async () => (waiting = await ballots.ListAsync("people", run, cancellationToken: Cancel)).Count == 1,
-            Patience,
+            MaxWait,
             "the ballot",
             Cancel
         );
         return (run, waiting[0].BallotId);
     }
 
-    public Task<RunInfo> EndAsync(Guid run) => Runs.WaitAsync(run, Patience, Cancel);
+    public Task<RunInfo> EndAsync(Guid run) => Runs.WaitAsync(run, MaxWait, Cancel);
 
     public async Task<string> EffectKeyAsync(Guid run) => (await JsonAsync($"effects list --run {run}"))[0].GetProperty("key").GetString()!;
 
@@ -111,7 +111,7 @@ public abstract class Application : IAsyncLifetime
         host = builder.Build();
         await Services.MigrateFromTemplateAsync(Cancel);
         await host.StartAsync(Cancel);
-        await Eventually.Until(async () => (await Runs.GetAgentTypesAsync(Cancel)).Count >= 6, Patience, "the agent types", Cancel);
+        await Eventually.Until(async () => (await Runs.GetAgentTypesAsync(Cancel)).Count >= 6, MaxWait, "the agent types", Cancel);
     }
 
     private static void Policies(ConsensusOptions consensus)

@@ -320,7 +320,7 @@ public sealed class When_commands_use_a_file(When_commands_use_a_file.Embedded a
                     RedirectStandardError = true,
                 }
             )!;
-            using var deadline = new CancellationTokenSource(Patience);
+            using var deadline = new CancellationTokenSource(MaxWait);
             await using var kill = deadline.Token.Register(process.Kill);
             var output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(Cancel), process.StandardError.ReadToEndAsync(Cancel));
             await process.WaitForExitAsync(Cancel);

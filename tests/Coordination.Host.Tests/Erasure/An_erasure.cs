@@ -31,7 +31,7 @@ public abstract class An_erasure(bool onServers)
         var failed = await insurer.RunAsync(Customer, "fail");
         await insurer.Runs.WaitAsync(
             await insurer.Runs.RunAgainAsync(failed.RunId, "fail", cancellationToken: Token),
-            Insurer.Patience,
+            Insurer.MaxWait,
             Token
         );
         await insurer.IdleAsync();
@@ -76,12 +76,12 @@ public abstract class An_erasure(bool onServers)
         var (waiting, doubtful) = (await insurer.SubmitAsync(Customer, "wait"), await insurer.SubmitAsync(Customer, "doubt"));
         await Eventually.Until(
             async () => await insurer.Runs.GetQuestionsAsync(null, Token) is [_, _],
-            Insurer.Patience,
+            Insurer.MaxWait,
             "both questions",
             Token
         );
         await insurer.Runs.CancelAsync(doubtful, "ann", force: true, cancellationToken: Token);
-        await insurer.Runs.WaitAsync(doubtful, Insurer.Patience, Token);
+        await insurer.Runs.WaitAsync(doubtful, Insurer.MaxWait, Token);
         var eraser = new Eraser(insurer.Get<IUnitOfWorkFactory>());
 
         (await Should.ThrowAsync<GuardFailedException>(() => eraser.EraseAsync(waiting, Token))).Guard.ShouldContain("runs cancel");
@@ -207,7 +207,7 @@ public sealed class An_erasure_on_servers() : An_erasure(onServers: true)
             Token
         );
         const string Blocked = "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'";
-        await Eventually.Until(async () => await insurer.QueryAsync(Blocked) is [_, ..], Insurer.Patience, "the insertion to wait", Token);
+        await Eventually.Until(async () => await insurer.QueryAsync(Blocked) is [_, ..], Insurer.MaxWait, "the insertion to wait", Token);
         await work.CommitAsync(Token);
 
         (await late).ShouldBe(0);

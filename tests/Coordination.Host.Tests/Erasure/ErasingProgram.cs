@@ -10,7 +10,7 @@ namespace Coordination.Host.Tests.Erasure;
 /// <summary>An application with an <see cref="ErasureClient"/> and no monitor. Its one agent does what its input says.</summary>
 public abstract class ErasingProgram : IAsyncLifetime
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private IHost host = null!;
 
     public string Database { get; private set; } = "";
@@ -58,9 +58,9 @@ public abstract class ErasingProgram : IAsyncLifetime
             Cancel
         );
         if (job == "ask")
-            await Eventually.Until(async () => (await runs.GetQuestionsAsync(run, Cancel)).Count == 1, Patience, "the question", Cancel);
+            await Eventually.Until(async () => (await runs.GetQuestionsAsync(run, Cancel)).Count == 1, MaxWait, "the question", Cancel);
         else
-            (await runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe(RunInfo.Completed);
+            (await runs.WaitAsync(run, MaxWait, Cancel)).Status.ShouldBe(RunInfo.Completed);
         return run;
     }
 

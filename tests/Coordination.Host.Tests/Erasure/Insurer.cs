@@ -18,7 +18,7 @@ namespace Coordination.Host.Tests.Erasure;
 /// <summary>An application with a monitor, whose agents put the customer's name into every kind of value.</summary>
 internal sealed class Insurer(WebApplication app, DbConnection connection, DirectoryInfo folder) : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private static readonly AgentContract<Job, Job> Chat = new("adviser");
     private static readonly string[] Voters = ["coverage", "fraud", "pricing"];
 
@@ -91,9 +91,9 @@ internal sealed class Insurer(WebApplication app, DbConnection connection, Direc
     {
         var run = await Runs.SubmitAsync(ClaimOf(customer), OptionsOf(customer, "claim"), Token);
         await Runs.SendAsync(run, $"note-{customer}", customer, id: customer, Token);
-        await Eventually.Until(async () => await Runs.GetQuestionsAsync(run, Token) is [_], Patience, "the question", Token);
+        await Eventually.Until(async () => await Runs.GetQuestionsAsync(run, Token) is [_], MaxWait, "the question", Token);
         await Runs.AnswerAsync(run, "handle", (await Runs.GetQuestionsAsync(run, Token))[0].QuestionId, customer, customer, Token);
-        (await Runs.WaitAsync(run, Patience, Token)).Status.ShouldBe("completed");
+        (await Runs.WaitAsync(run, MaxWait, Token)).Status.ShouldBe("completed");
         (await Runs.WatchAsync(run, cancellationToken: Token).ToListAsync(Token)).ShouldContain(one => one.Text == customer);
         return run;
     }
@@ -106,7 +106,7 @@ internal sealed class Insurer(WebApplication app, DbConnection connection, Direc
             var options = turn < 3 ? null : new SubmitOptions { Labels = [new("customer", customer)] };
             await Runs.WaitAsync(
                 await Runs.Conversation(Chat, customer).SendAsync(new(customer, "chat"), $"{customer}-{turn}", options, Token),
-                Patience,
+                MaxWait,
                 Token
             );
         }
@@ -124,7 +124,7 @@ internal sealed class Insurer(WebApplication app, DbConnection connection, Direc
         );
 
     public async Task<RunInfo> RunAsync(string customer, string task) =>
-        await Runs.WaitAsync(await SubmitAsync(customer, task), Patience, Token);
+        await Runs.WaitAsync(await SubmitAsync(customer, task), MaxWait, Token);
 
     /// <summary>Returns a query's rows as lines.</summary>
     public async Task<string[]> QueryAsync(string sql)
@@ -145,7 +145,7 @@ internal sealed class Insurer(WebApplication app, DbConnection connection, Direc
                     """
                 )
                     is [],
-            Patience,
+            MaxWait,
             "the application to be idle",
             Token
         );
@@ -176,7 +176,7 @@ internal sealed class Insurer(WebApplication app, DbConnection connection, Direc
             context.Publish((await context.Ask(new Echo(), [new(ChatRole.User, name)])).Text, $"reply-{name}");
             await context.ReportProgressAsync(10, name, cancellationToken);
             await context.Read("address", new { name }, _ => Task.FromResult(name));
-            await context.ReceiveAsync<string>($"note-{name}", Patience, cancellationToken);
+            await context.ReceiveAsync<string>($"note-{name}", MaxWait, cancellationToken);
             context.AskPerson<string>($"confirm-{name}", $"Is this {name}?");
             await context.CallAsync<string>($"pay-{name}", "clerk", new Job(name, "pay", name.PadRight(300_000, '.')), cancellationToken);
             await context.VoteAsync<Verdict>($"review-{name}", "claims", $"Pay {name}?", input, cancellationToken);

@@ -59,8 +59,8 @@ public abstract class When_an_operator_erases(ErasingProgram program)
     public async Task Detached_runs_and_written_records_are_named_and_can_be_included_later()
     {
         var (runs, run) = (App.Get<RunClient>(), await App.RunAsync(customer, "spawn"));
-        var detached = (await runs.WaitAsync(run, ErasingProgram.Patience, Cancel)).Outputs["one"].GetProperty("what").GetGuid();
-        await runs.WaitAsync(detached, ErasingProgram.Patience, Cancel);
+        var detached = (await runs.WaitAsync(run, ErasingProgram.MaxWait, Cancel)).Outputs["one"].GetProperty("what").GetGuid();
+        await runs.WaitAsync(detached, ErasingProgram.MaxWait, Cancel);
         (await Client.EraseLabelAsync("customer", customer, new() { DryRun = true }, Cancel)).Counts.ShouldBe("3 runs");
 
         var first = await Client.EraseRunAsync(run, new() { Reason = $"asked by {customer}" }, Cancel);
@@ -146,7 +146,7 @@ public abstract class When_an_operator_erases(ErasingProgram program)
 
         await runner.StartAsync(Cancel);
 
-        await Eventually.Until(async () => (await ErasedAsync(runs)).Count == 2, ErasingProgram.Patience, "both erasures", Cancel);
+        await Eventually.Until(async () => (await ErasedAsync(runs)).Count == 2, ErasingProgram.MaxWait, "both erasures", Cancel);
         await runner.StopAsync(Cancel);
     }
 
@@ -292,7 +292,7 @@ public abstract class When_an_operator_erases(ErasingProgram program)
             var name = $"Zoë {customer}, Ltd";
             var plan = Plan.Named("job").Step("one", "clerk", new ErasingProgram.Job("rest", name));
             var run = await App.Get<RunClient>().SubmitAsync(plan, new() { Labels = [new("customer", name)] }, Cancel);
-            await App.Get<RunClient>().WaitAsync(run, ErasingProgram.Patience, Cancel);
+            await App.Get<RunClient>().WaitAsync(run, ErasingProgram.MaxWait, Cancel);
             await using var provider = ProgramOf(App.Database);
 
             await provider.GetRequiredService<ErasureClient>().EraseLabelAsync("customer", name, null, Cancel);

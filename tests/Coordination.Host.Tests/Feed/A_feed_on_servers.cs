@@ -19,7 +19,12 @@ public sealed class A_feed_on_servers : FeedContract, IClassFixture<FeedInstalla
     {
         var finish = Gate();
         var held = await site.SubmitAsync(_ => finish.Task);
-        await Eventually.Until(async () => await Runs.GetAsync(held, Cancel) is not null, Street.Patience, "the admission", Cancel);
+        await Eventually.Until(
+            async () => await Runs.GetAsync(held, Cancel) is not null,
+            TeamInstallation.MaxWait,
+            "the admission",
+            Cancel
+        );
         await using var connection = new NpgsqlConnection(site.Database);
         await connection.OpenAsync(Cancel);
         await using var transaction = await connection.BeginTransactionAsync(Cancel);
@@ -27,7 +32,7 @@ public sealed class A_feed_on_servers : FeedContract, IClassFixture<FeedInstalla
         await copy.ExecuteNonQueryAsync(Cancel);
         var waiting = Runs.ReadAsync(held);
         finish.SetResult();
-        await Runs.WaitAsync(held, Street.Patience, Cancel);
+        await Runs.WaitAsync(held, TeamInstallation.MaxWait, Cancel);
 
         (await Runs.ReadAsync(await site.SubmitAsync(Hello))).TextOf().ShouldBe("Hello");
         await transaction.CommitAsync(Cancel);

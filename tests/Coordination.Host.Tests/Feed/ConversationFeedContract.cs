@@ -108,7 +108,7 @@ public abstract class ConversationFeedContract(FeedInstallation site)
             if (response.StatusCode != HttpStatusCode.OK)
                 return $"{response.StatusCode}";
             var items = SseParser.Create(await response.Content.ReadAsStreamAsync(Cancel)).EnumerateAsync(Cancel);
-            return (await items.FirstAsync(Cancel).AsTask().WaitAsync(Street.Patience, Cancel)).Data;
+            return (await items.FirstAsync(Cancel).AsTask().WaitAsync(TeamInstallation.MaxWait, Cancel)).Data;
         }
     }
 

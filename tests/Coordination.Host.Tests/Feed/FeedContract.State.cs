@@ -21,12 +21,17 @@ public abstract partial class FeedContract
             context.Show("cart", new Cart("tea", 3));
         });
 
-        await Eventually.Until(async () => await CartOfAsync(run) == new Cart("tea", 1), Street.Patience, "the first value", Cancel);
+        await Eventually.Until(
+            async () => await CartOfAsync(run) == new Cart("tea", 1),
+            TeamInstallation.MaxWait,
+            "the first value",
+            Cancel
+        );
         seen.SetResult();
         await Runs.ReadUntilAsync(run, FeedEventKind.Question);
         (await CartOfAsync(run)).ShouldBe(new Cart("tea", 2));
         await Runs.AnswerAsync(run, "one", "buy", true, "ana", Cancel);
-        await Runs.WaitAsync(run, Street.Patience, Cancel);
+        await Runs.WaitAsync(run, TeamInstallation.MaxWait, Cancel);
 
         (await CartOfAsync(run)).ShouldBe(new Cart("tea", 3));
         (await site.ReadAsync("SELECT count(*) FROM §effect_journal WHERE run_id = @run AND tool = 'shown:cart'", run, Count)).ShouldBe(3);
@@ -42,7 +47,7 @@ public abstract partial class FeedContract
             context.Show("it's 100% 💶", JsonElement.Parse("null"));
             return Task.CompletedTask;
         });
-        await Runs.WaitAsync(run, Street.Patience, Cancel);
+        await Runs.WaitAsync(run, TeamInstallation.MaxWait, Cancel);
 
         (await Runs.GetStateJsonAsync(run, "it's 100% 💶", Cancel)).ShouldNotBeNull().ValueKind.ShouldBe(JsonValueKind.Null);
         (await Runs.GetStateAsync<int>(run, "it's 100% 💶", Cancel)).ShouldBe(0);
@@ -60,7 +65,7 @@ public abstract partial class FeedContract
             throw new IOException("The disk is busy.");
         });
 
-        (await Runs.WaitAsync(run, Street.Patience, Cancel)).Status.ShouldBe("failed");
+        (await Runs.WaitAsync(run, TeamInstallation.MaxWait, Cancel)).Status.ShouldBe("failed");
 
         (await Runs.GetStateAsync<int>(run, "done", Cancel)).ShouldBe(10);
     }

@@ -93,7 +93,7 @@ public abstract partial class FeedContract(FeedInstallation site)
     {
         var child = site.Does(_ => Task.CompletedTask);
         var run = await site.SubmitAsync(context => context.CallAsync("child", Plan.Named("child").Step("a", "writer", child)));
-        await Runs.WaitAsync(run, Street.Patience, Cancel);
+        await Runs.WaitAsync(run, TeamInstallation.MaxWait, Cancel);
 
         (await RowsAsync(run)).ShouldBe(0);
         var events = await Runs.ReadAsync(run);
@@ -175,7 +175,7 @@ public abstract partial class FeedContract(FeedInstallation site)
             context.Publish($"try {context.Attempt}");
             throw new TransientFailure("always");
         });
-        await Runs.WaitAsync(run, Street.Patience, Cancel);
+        await Runs.WaitAsync(run, TeamInstallation.MaxWait, Cancel);
 
         var events = await Runs.ReadAsync(run);
 
@@ -226,9 +226,14 @@ public abstract partial class FeedContract(FeedInstallation site)
             run
         );
         lost.SetResult();
-        await Eventually.Until(() => site.Get<RunningAttempts>().All.Count == 0, Street.Patience, "the first worker to give up", Cancel);
+        await Eventually.Until(
+            () => site.Get<RunningAttempts>().All.Count == 0,
+            TeamInstallation.MaxWait,
+            "the first worker to give up",
+            Cancel
+        );
         await site.ExecuteAsync($"UPDATE §step_claim SET expires_at = {site.In(TimeSpan.Zero)} WHERE run_id = @run", run);
-        await Eventually.Until(() => Volatile.Read(ref executions) == 2, Street.Patience, "the takeover", Cancel);
+        await Eventually.Until(() => Volatile.Read(ref executions) == 2, TeamInstallation.MaxWait, "the takeover", Cancel);
         await Store.WriteAsync([new FeedWrite(claim, epoch, 99, TextTypes.Text, "text", " late")], Cancel);
         finish.SetResult();
 
@@ -247,7 +252,7 @@ public abstract partial class FeedContract(FeedInstallation site)
             started.SetResult();
             return finish.Task;
         });
-        await started.Task.WaitAsync(Street.Patience, Cancel);
+        await started.Task.WaitAsync(TeamInstallation.MaxWait, Cancel);
         var write = await site.ReadAsync(
             "SELECT id, epoch FROM §step_claim WHERE run_id = @run",
             run,

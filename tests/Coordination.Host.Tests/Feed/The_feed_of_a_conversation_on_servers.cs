@@ -18,7 +18,7 @@ public sealed class The_feed_of_a_conversation_on_servers : ConversationFeedCont
     public async Task Reads_a_thousand_turns_in_pages_and_polls_for_many_conversations_at_once()
     {
         var run = await SendAsync(_ => Task.CompletedTask);
-        await site.Runs.WaitAsync(new RunHandle<FeedInstallation.Result>(run), Street.Patience, Cancel);
+        await site.Runs.WaitAsync(new RunHandle<FeedInstallation.Result>(run), TeamInstallation.MaxWait, Cancel);
         await site.ExecuteAsync(
             """
             WITH copies AS (

@@ -12,7 +12,7 @@ public sealed class The_feeds_of_teams(Intruders intruders)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    private Street Street => intruders.Street;
+    private TeamInstallation TeamInstallation => intruders.TeamInstallation;
 
     [Fact]
     public async Task Only_the_submitter_reads_a_feed_and_only_the_team_of_a_step_writes_its_text()
@@ -25,9 +25,9 @@ public sealed class The_feeds_of_teams(Intruders intruders)
             await using var program = Client(team);
             await StoreOf(program).WriteAsync([write with { Text = team }], Cancel);
         }
-        await StoreOf(Street.Blue).WriteAsync([write], Cancel);
+        await StoreOf(TeamInstallation.Blue).WriteAsync([write], Cancel);
 
-        (await StoreOf(Street.Blue).TextsAsync(write.Claim, write.Epoch, Cancel)).ShouldHaveSingleItem();
+        (await StoreOf(TeamInstallation.Blue).TextsAsync(write.Claim, write.Epoch, Cancel)).ShouldHaveSingleItem();
         foreach (var team in new[] { "near", "far", "red", "desk" })
         {
             await using var program = Client(team);
@@ -36,28 +36,28 @@ public sealed class The_feeds_of_teams(Intruders intruders)
         }
         await intruders.As("shop").ShouldRefuseAsync("SELECT text FROM coordination.feed_event");
         await intruders.ShouldCompleteAsync(run);
-        (await Street.Shop.ReadAsync(run)).TextOf().ShouldBe("blue");
+        (await TeamInstallation.Shop.ReadAsync(run)).TextOf().ShouldBe("blue");
     }
 
     [Fact]
     public async Task Only_the_submitter_reads_the_values_that_other_teams_show_in_steps_and_compensations()
     {
         var plan = Plan.Named("shows")
-            .Step("paid", "red-work", new Street.Parcel(1, "show"))
+            .Step("paid", "red-work", new TeamInstallation.Parcel(1, "show"))
             .Compensate()
-            .Step("slow", "blue-work", new Street.Parcel(2), after: ["paid"]);
-        var run = await Street.Shop.SubmitAsync(plan, null, Cancel);
+            .Step("slow", "blue-work", new TeamInstallation.Parcel(2), after: ["paid"]);
+        var run = await TeamInstallation.Shop.SubmitAsync(plan, null, Cancel);
         await intruders.UntilAsync($"SELECT '' FROM coordination.step_claim WHERE run_id = '{run}' AND step_id = 'slow'");
 
-        (await Street.Shop.GetStateAsync<int>(run, "paid", Cancel)).ShouldBe(1);
+        (await TeamInstallation.Shop.GetStateAsync<int>(run, "paid", Cancel)).ShouldBe(1);
         foreach (var team in new[] { "near", "far", "red", "desk" })
         {
             await using var program = Client(team);
             (await program.GetRequiredService<RunClient>().GetStateJsonAsync(run, "paid", Cancel)).ShouldBeNull(team);
         }
-        await Street.Shop.CancelAsync(run, "ana", cancellationToken: Cancel);
-        await Street.Shop.WaitAsync(run, Street.Patience, Cancel);
-        (await Street.Shop.GetStateAsync<int>(run, "paid", Cancel)).ShouldBe(-1, "the compensation's value");
+        await TeamInstallation.Shop.CancelAsync(run, "ana", cancellationToken: Cancel);
+        await TeamInstallation.Shop.WaitAsync(run, TeamInstallation.MaxWait, Cancel);
+        (await TeamInstallation.Shop.GetStateAsync<int>(run, "paid", Cancel)).ShouldBe(-1, "the compensation's value");
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class The_feeds_of_teams(Intruders intruders)
         var run = await intruders.VictimAsync();
         var write = await WriteOfAsync(run);
 
-        await StoreOf(Street.Blue)
+        await StoreOf(TeamInstallation.Blue)
             .WriteAsync(
                 [
                     write with
@@ -98,7 +98,7 @@ public sealed class The_feeds_of_teams(Intruders intruders)
             );
 
         await intruders.ShouldCompleteAsync(run);
-        (await Street.Shop.ReadAsync(run))
+        (await TeamInstallation.Shop.ReadAsync(run))
             .Select(one => one.Kind)
             .Distinct()
             .ShouldBe([FeedEventKind.Run, FeedEventKind.Step, FeedEventKind.End]);
@@ -110,16 +110,16 @@ public sealed class The_feeds_of_teams(Intruders intruders)
         await using var program = Client("desk");
         var (desk, plan) = (
             program.GetRequiredService<RunClient>(),
-            Plan.Named("asks").Step("one", "red-work", new Street.Parcel(1, "ask"))
+            Plan.Named("asks").Step("one", "red-work", new TeamInstallation.Parcel(1, "ask"))
         );
-        var (own, shops) = (await desk.SubmitAsync(plan, null, Cancel), await Street.Shop.SubmitAsync(plan, null, Cancel));
+        var (own, shops) = (await desk.SubmitAsync(plan, null, Cancel), await TeamInstallation.Shop.SubmitAsync(plan, null, Cancel));
 
-        (await desk.ReadUntilAsync(own, FeedEventKind.Question))[^1].Text.ShouldBe(Street.Question);
-        await Street.Shop.ReadAsync(shops, until: one => one.Status == "input-wait");
+        (await desk.ReadUntilAsync(own, FeedEventKind.Question))[^1].Text.ShouldBe(TeamInstallation.Question);
+        await TeamInstallation.Shop.ReadAsync(shops, until: one => one.Status == "input-wait");
         await desk.AnswerAsync(own, "one", "pay", true, "ana", Cancel);
         await desk.AnswerAsync(shops, "one", "pay", true, "ana", Cancel);
 
-        (await Street.Shop.ReadAsync(shops)).ShouldAllBe(one => one.Text == null);
+        (await TeamInstallation.Shop.ReadAsync(shops)).ShouldAllBe(one => one.Text == null);
     }
 
     private async Task<FeedWrite> WriteOfAsync(Guid run)
@@ -138,7 +138,7 @@ public sealed class The_feeds_of_teams(Intruders intruders)
     }
 
     private ServiceProvider Client(string team) =>
-        new ServiceCollection().AddCoordinationClient(Street.Logins[team].Database).BuildServiceProvider();
+        new ServiceCollection().AddCoordinationClient(TeamInstallation.Logins[team].Database).BuildServiceProvider();
 
     private static FeedStore StoreOf(IServiceProvider program) => FeedStore.Of(program.GetRequiredService<IUnitOfWorkFactory>());
 }

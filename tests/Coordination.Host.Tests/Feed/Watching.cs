@@ -29,7 +29,7 @@ internal static class Watching
     )
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        deadline.CancelAfter(Street.Patience);
+        deadline.CancelAfter(TeamInstallation.MaxWait);
         List<FeedEvent> events = [];
         await foreach (var happened in watch(deadline.Token))
         {

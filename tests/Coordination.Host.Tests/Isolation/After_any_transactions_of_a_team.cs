@@ -54,8 +54,8 @@ public sealed class After_any_transactions_of_a_team(Intruders intruders) : ICla
         var before = await intruders.Owner.ReadAsync(history);
         before.ShouldContain(row => row.Contains(RandomStatements.Hex(Secret), StringComparison.Ordinal));
         OutgoingMessage[] forged = [Intruders.Cancellation(runs[0]), Intruders.Result(runs[0], "slow"), Intruders.Result(runs[1], "slow")];
-        await intruders.Street.SendAsync("near", forged);
-        await intruders.Street.ParkedAsync(forged[^1]);
+        await intruders.TeamInstallation.SendAsync("near", forged);
+        await intruders.TeamInstallation.ParkedAsync(forged[^1]);
 
         var changed = new HashSet<string>(StringComparer.Ordinal);
         foreach (var team in Intruders.Teams)
@@ -79,13 +79,16 @@ public sealed class After_any_transactions_of_a_team(Intruders intruders) : ICla
         Writable.ShouldBeSubsetOf(changed);
         (await intruders.Owner.ReadAsync(history)).ShouldBe(before);
         await UnblockAsync(runs[1]);
-        var letters = intruders.Street.Host<IDeadLetters>();
+        var letters = intruders.TeamInstallation.Host<IDeadLetters>();
         foreach (var letter in await letters.ListAsync(new LetterFilter(), 1_000, Cancel))
             await letters.RetryAsync(letter.Id, "ada", Cancel);
         foreach (var run in runs)
         {
             var ended = await intruders.ShouldCompleteAsync(run);
-            ended.Outputs["last"].Deserialize<Street.Parcel>(JsonSerializerOptions.Web).ShouldBe(new Street.Parcel(3, Secret));
+            ended
+                .Outputs["last"]
+                .Deserialize<TeamInstallation.Parcel>(JsonSerializerOptions.Web)
+                .ShouldBe(new TeamInstallation.Parcel(3, Secret));
             var calls = $"SELECT step_id || calls FROM coordination.effect WHERE run_id = '{run}' AND step_id <> 'near'";
             (await intruders.Owner.ReadAsync(calls)).ShouldBe(["paid1", "slow1", "last1"], ignoreOrder: true);
         }
@@ -99,7 +102,7 @@ public sealed class After_any_transactions_of_a_team(Intruders intruders) : ICla
                 ]
         )
         {
-            var typed = await Typed.RunAsync([.. command, "--database", intruders.Street.Owner]);
+            var typed = await Typed.RunAsync([.. command, "--database", intruders.TeamInstallation.Owner]);
             typed.ExitCode.ShouldBe(ExitCode.Ok, typed.All);
         }
         (await BrokenPagesAsync(runs[1])).ShouldBeEmpty();
@@ -120,7 +123,7 @@ public sealed class After_any_transactions_of_a_team(Intruders intruders) : ICla
                 """
             );
 
-        intruders.Street.Open(shared);
+        intruders.TeamInstallation.Open(shared);
         await intruders.UntilAsync(
             $"SELECT '' FROM coordination.run_history WHERE run_id = '{shared}' AND step_id = 'slow' AND type = 'step-completed'"
         );
@@ -136,7 +139,7 @@ public sealed class After_any_transactions_of_a_team(Intruders intruders) : ICla
     /// <summary>Takes near's outbox rows out of the order of a run in which it has a step. One that is due tomorrow would block the run until then.</summary>
     private async Task UnblockAsync(Guid run) =>
         await intruders.Owner.ReadAsync(
-            $"UPDATE coordination.outbox SET ordered = FALSE WHERE group_id = '{run}' AND ordered AND written_by = '{intruders.Street.Logins["near"].Name}' RETURNING ''"
+            $"UPDATE coordination.outbox SET ordered = FALSE WHERE group_id = '{run}' AND ordered AND written_by = '{intruders.TeamInstallation.Logins["near"].Name}' RETURNING ''"
         );
 
     /// <summary>The monitor's pages that fail: those about the installation, and those about a run in which an intruder has a step.</summary>
@@ -148,7 +151,7 @@ public sealed class After_any_transactions_of_a_team(Intruders intruders) : ICla
             () =>
                 Typed.RunAsync(
                     new() { ["DOTNET_ENVIRONMENT"] = "Development" },
-                    ["monitor", "--urls", url, "--database", intruders.Street.Owner],
+                    ["monitor", "--urls", url, "--database", intruders.TeamInstallation.Owner],
                     cancellationToken: stop.Token
                 ),
             Cancel
@@ -205,7 +208,7 @@ public sealed class After_any_transactions_of_a_team(Intruders intruders) : ICla
                   '{Secret}|{RandomStatements.Hex(Secret)}')
                 FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
                 WHERE c.relnamespace = 'coordination'::regnamespace AND c.relkind IN ('r', 'p', 'v', 'm')
-                  AND has_column_privilege('{intruders.Street.Logins[team].Name}', c.oid, a.attnum, 'SELECT') GROUP BY c.relname
+                  AND has_column_privilege('{intruders.TeamInstallation.Logins[team].Name}', c.oid, a.attnum, 'SELECT') GROUP BY c.relname
                 """
             )
         );

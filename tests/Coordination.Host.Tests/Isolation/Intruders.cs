@@ -11,7 +11,7 @@ using ParkedMessage = Coordination.Persistence.ParkedMessage;
 namespace Coordination.Host.Tests.Isolation;
 
 /// <summary>
-/// A street with two more teams that overstep: <c>near</c> shares the default tenant, and <c>far</c> works for <c>acme</c>. Both have a worker and have done one
+/// A installation with two more teams that overstep: <c>near</c> shares the default tenant, and <c>far</c> works for <c>acme</c>. Both have a worker and have done one
 /// step. What they leave behind would disturb other tests, so they have an installation of their own.
 /// </summary>
 public sealed class Intruders : IAsyncLifetime
@@ -24,7 +24,7 @@ public sealed class Intruders : IAsyncLifetime
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public Street Street { get; } = new();
+    public TeamInstallation TeamInstallation { get; } = new();
 
     public NpgsqlDataSource Owner { get; private set; } = null!;
 
@@ -34,19 +34,23 @@ public sealed class Intruders : IAsyncLifetime
     public static string TenantOf(string team) => team == "far" ? "acme" : Envelope.DefaultTenant;
 
     public NpgsqlDataSource As(string team) =>
-        sources.GetValueOrDefault(team) ?? (sources[team] = NpgsqlDataSource.Create(Street.Logins[team].Database));
+        sources.GetValueOrDefault(team) ?? (sources[team] = NpgsqlDataSource.Create(TeamInstallation.Logins[team].Database));
 
     public async ValueTask InitializeAsync()
     {
-        await Street.InitializeAsync();
-        Owner = NpgsqlDataSource.Create(Street.Owner);
+        await TeamInstallation.InitializeAsync();
+        Owner = NpgsqlDataSource.Create(TeamInstallation.Owner);
         foreach (var team in Teams)
         {
-            await Street.AddAsync(team, "--agents", $"{team}-work,{team}-idle", "--tenant", TenantOf(team));
-            var client = (await Street.StartAsync(team, $"{team}-work")).GetRequiredService<RunClient>();
+            await TeamInstallation.AddAsync(team, "--agents", $"{team}-work,{team}-idle", "--tenant", TenantOf(team));
+            var client = (await TeamInstallation.StartAsync(team, $"{team}-work")).GetRequiredService<RunClient>();
             await UntilAsync($"SELECT '' FROM coordination.agent_type WHERE agent_type = '{team}-work'");
-            OwnRuns[team] = await client.SubmitAsync(Plan.Named("own").Step("one", $"{team}-work", new Street.Parcel(1)), null, Cancel);
-            (await client.WaitAsync(OwnRuns[team], Street.Patience, Cancel)).Status.ShouldBe("completed");
+            OwnRuns[team] = await client.SubmitAsync(
+                Plan.Named("own").Step("one", $"{team}-work", new TeamInstallation.Parcel(1)),
+                null,
+                Cancel
+            );
+            (await client.WaitAsync(OwnRuns[team], TeamInstallation.MaxWait, Cancel)).Status.ShouldBe("completed");
         }
     }
 
@@ -54,7 +58,7 @@ public sealed class Intruders : IAsyncLifetime
     {
         foreach (var source in sources.Values.Append(Owner))
             await source.DisposeAsync();
-        await Street.DisposeAsync();
+        await TeamInstallation.DisposeAsync();
     }
 
     /// <summary>Waits until the owner's query returns a row.</summary>
@@ -65,10 +69,14 @@ public sealed class Intruders : IAsyncLifetime
     public async Task<Guid> VictimAsync(string note = "", bool withNear = false)
     {
         var plan = Plan.Named("victim")
-            .Step("paid", "red-work", new Street.Parcel(1, note))
-            .Step("slow", "blue-work", new Street.Parcel(2, note), after: ["paid"])
-            .Step("last", "red-work", new Street.Parcel(3, note), after: ["slow"]);
-        var run = await Street.Shop.SubmitAsync(withNear ? plan.Step("near", "near-work", new Street.Parcel(4)) : plan, null, Cancel);
+            .Step("paid", "red-work", new TeamInstallation.Parcel(1, note))
+            .Step("slow", "blue-work", new TeamInstallation.Parcel(2, note), after: ["paid"])
+            .Step("last", "red-work", new TeamInstallation.Parcel(3, note), after: ["slow"]);
+        var run = await TeamInstallation.Shop.SubmitAsync(
+            withNear ? plan.Step("near", "near-work", new TeamInstallation.Parcel(4)) : plan,
+            null,
+            Cancel
+        );
         await UntilAsync($"SELECT '' FROM coordination.step_claim WHERE run_id = '{run}' AND step_id = 'slow'");
         if (withNear)
             await UntilAsync(
@@ -79,10 +87,10 @@ public sealed class Intruders : IAsyncLifetime
 
     public async Task<RunInfo> ShouldCompleteAsync(Guid run)
     {
-        Street.Open(run);
+        TeamInstallation.Open(run);
         try
         {
-            var ended = await Street.Shop.WaitAsync(run, TimeSpan.FromSeconds(20), Cancel);
+            var ended = await TeamInstallation.Shop.WaitAsync(run, TimeSpan.FromSeconds(20), Cancel);
             ended.Status.ShouldBe("completed", ended.Reason);
             return ended;
         }
@@ -101,17 +109,17 @@ public sealed class Intruders : IAsyncLifetime
     }
 
     public static OutgoingMessage Cancellation(Guid run, string endpoint = Wire.RunsEndpoint) =>
-        Street.Message(endpoint, new CancelRun { RunId = run, RequestedBy = "ada" }, run);
+        TeamInstallation.Message(endpoint, new CancelRun { RunId = run, RequestedBy = "ada" }, run);
 
     public static OutgoingMessage Result(Guid run, string step) =>
-        Street.Message(
+        TeamInstallation.Message(
             Wire.RunsEndpoint,
             new StepCompleted
             {
                 RunId = run,
                 StepId = step,
                 Attempt = 1,
-                Output = JsonSerializer.SerializeToElement(new Street.Parcel(0, "forged"), JsonSerializerOptions.Web),
+                Output = JsonSerializer.SerializeToElement(new TeamInstallation.Parcel(0, "forged"), JsonSerializerOptions.Web),
             },
             run
         );
@@ -121,7 +129,7 @@ public sealed class Intruders : IAsyncLifetime
     {
         await using var program = new ServiceCollection()
             .AddLogging()
-            .AddPostgresStore(store => store.ConnectionString = Street.Logins[team].Database)
+            .AddPostgresStore(store => store.ConnectionString = TeamInstallation.Logins[team].Database)
             .BuildServiceProvider();
         var parked = new ParkedMessage
         {
@@ -135,7 +143,9 @@ public sealed class Intruders : IAsyncLifetime
 
     /// <summary>An operator retries the message's open dead letter.</summary>
     public async Task RetryAsync(OutgoingMessage message) =>
-        (await Street.Host<IDeadLetters>().RetryAsync((await Street.ParkedAsync(message)).Id, "ada", Cancel)).ShouldBeTrue();
+        (
+            await TeamInstallation.Host<IDeadLetters>().RetryAsync((await TeamInstallation.ParkedAsync(message)).Id, "ada", Cancel)
+        ).ShouldBeTrue();
 }
 
 [CollectionDefinition(Intruders.Name)]

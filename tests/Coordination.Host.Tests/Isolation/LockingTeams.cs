@@ -19,9 +19,9 @@ public sealed class LockingTeams(Intruders intruders) : IAsyncLifetime
     {
         foreach (var team in (string[])["ash", "fir"])
         {
-            await intruders.Street.AddAsync(team, "--agents", team, "--locks", $"account/,{team}/");
+            await intruders.TeamInstallation.AddAsync(team, "--agents", team, "--locks", $"account/,{team}/");
             programs[team] = (
-                await intruders.Street.StartAsync(team, services => services.AddSingleton(this).AddAgent<Clerk>(team))
+                await intruders.TeamInstallation.StartAsync(team, services => services.AddSingleton(this).AddAgent<Clerk>(team))
             ).Services;
             await intruders.UntilAsync($"SELECT '' FROM coordination.agent_type WHERE agent_type = '{team}'");
         }
@@ -38,7 +38,7 @@ public sealed class LockingTeams(Intruders intruders) : IAsyncLifetime
     public RecordClient Records(string team) => programs[team].GetRequiredService<RecordClient>();
 
     public async Task<RunInfo> RunAsync(string team, PlanBuilder plan) =>
-        await Runs(team).WaitAsync(await Runs(team).SubmitAsync(plan, null, Cancel), Street.Patience, Cancel);
+        await Runs(team).WaitAsync(await Runs(team).SubmitAsync(plan, null, Cancel), TeamInstallation.MaxWait, Cancel);
 
     /// <param name="Name">A name for the plan's templates.</param>
     /// <param name="Counts">The agent increments the record of that name.</param>

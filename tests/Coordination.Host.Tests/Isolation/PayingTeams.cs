@@ -22,8 +22,8 @@ public sealed class PayingTeams(Intruders intruders) : IAsyncLifetime
 
     public RunClient Gold { get; private set; } = null!;
     public RunClient Tin { get; private set; } = null!;
-    public BudgetClient Budgets => intruders.Street.Host<BudgetClient>();
-    public BudgetScope GoldsScope => BudgetScope.Team(intruders.Street.NameOf("gold"));
+    public BudgetClient Budgets => intruders.TeamInstallation.Host<BudgetClient>();
+    public BudgetScope GoldsScope => BudgetScope.Team(intruders.TeamInstallation.NameOf("gold"));
     public BudgetScope TinsScope { get; } = BudgetScope.Agent("tin-work");
 
     /// <summary>A run of gold with a budget of its own. It has made one call, and keeps its claim open.</summary>
@@ -40,20 +40,24 @@ public sealed class PayingTeams(Intruders intruders) : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var street = intruders.Street;
-        await street.AddAsync("gold", "--agents", "gold-work");
-        await street.AddAsync("tin", "--agents", "tin-work,tin-free");
-        await street
+        var installation = intruders.TeamInstallation;
+        await installation.AddAsync("gold", "--agents", "gold-work");
+        await installation.AddAsync("tin", "--agents", "tin-work,tin-free");
+        await installation
             .Host<PriceClient>()
             .SetAsync(new Dictionary<string, ModelPrice> { [PayingAgent.Model] = PayingAgent.Price }, "ada", Cancel);
         await LimitAsync(GoldsScope, Plenty);
         await LimitAsync(TinsScope, Plenty);
 
         // Without TLS and prepared statements, the counter sees the SQL of every request.
-        var counted = new NpgsqlConnectionStringBuilder(street.Logins["tin"].Database) { SslMode = SslMode.Disable, MaxAutoPrepare = 0 };
+        var counted = new NpgsqlConnectionStringBuilder(installation.Logins["tin"].Database)
+        {
+            SslMode = SslMode.Disable,
+            MaxAutoPrepare = 0,
+        };
         Counter = new RoundTripCounter(counted.Host!, counted.Port);
         (counted.Host, counted.Port) = ("127.0.0.1", Counter.Port);
-        Gold = await StartAsync("gold", street.Logins["gold"].Database, "gold-work");
+        Gold = await StartAsync("gold", installation.Logins["gold"].Database, "gold-work");
         Tin = await StartAsync("tin", counted.ConnectionString, "tin-work", "tin-free");
         await intruders.UntilAsync(
             "SELECT '' FROM coordination.agent_type WHERE agent_type IN ('gold-work', 'tin-work', 'tin-free') HAVING count(*) = 3"
@@ -90,7 +94,9 @@ public sealed class PayingTeams(Intruders intruders) : IAsyncLifetime
     private async Task<RunClient> StartAsync(string team, string database, params string[] agentTypes)
     {
         var builder = Generic.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddCoordination(backbone => backbone.UseRabbitMq(intruders.Street.Logins[team].Broker).UsePostgres(database));
+        builder.Services.AddCoordination(backbone =>
+            backbone.UseRabbitMq(intruders.TeamInstallation.Logins[team].Broker).UsePostgres(database)
+        );
         builder.Services.AddRunClient().AddSingleton(this);
         foreach (var type in agentTypes)
             builder.Services.AddAgent<PayingAgent>(type);

@@ -32,7 +32,7 @@ internal sealed class RandomStatements(
     /// <summary>Reads the catalog and the rows as the owner. The intruder is not told <paramref name="secret"/>.</summary>
     public static async Task<RandomStatements> ForAsync(Intruders intruders, string team, string secret, int seed)
     {
-        var role = intruders.Street.Logins[team].Name;
+        var role = intruders.TeamInstallation.Logins[team].Name;
         var found = await intruders.Owner.ReadAsync(
             $"""
             SELECT json_build_object('table', c.relname, 'name', a.attname, 'type', replace(t.typname, 'varchar', 'text'),

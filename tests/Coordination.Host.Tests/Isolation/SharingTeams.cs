@@ -20,8 +20,8 @@ public sealed class SharingTeams(Intruders intruders) : IAsyncLifetime
     {
         foreach (var team in (string[])["oak", "elm"])
         {
-            await intruders.Street.AddAsync(team, "--agents", team);
-            var worker = await intruders.Street.StartAsync(
+            await intruders.TeamInstallation.AddAsync(team, "--agents", team);
+            var worker = await intruders.TeamInstallation.StartAsync(
                 team,
                 services => services.AddSingleton(this).AddAgent<Caller>(team, agent => agent.Concurrency = Slots)
             );
@@ -51,7 +51,7 @@ public sealed class SharingTeams(Intruders intruders) : IAsyncLifetime
     {
         foreach (var run in runs)
         {
-            var ended = await clients[team].WaitAsync(run, Street.Patience, Cancel);
+            var ended = await clients[team].WaitAsync(run, TeamInstallation.MaxWait, Cancel);
             ended.Status.ShouldBe("completed", ended.Reason);
         }
     }

@@ -12,7 +12,7 @@ public sealed class What_a_team_for_people_sees(Intruders intruders)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    private Street Street => intruders.Street;
+    private TeamInstallation TeamInstallation => intruders.TeamInstallation;
 
     [Fact]
     public async Task It_reads_the_open_questions_of_its_tenant_in_full_and_no_other_step()
@@ -20,17 +20,17 @@ public sealed class What_a_team_for_people_sees(Intruders intruders)
         await using var desk = Client("desk");
         await using var foreign = await ForeignAsync("questions");
         var client = desk.GetRequiredService<RunClient>();
-        var run = await Street.Shop.SubmitAsync(
+        var run = await TeamInstallation.Shop.SubmitAsync(
             Plan.Named("asks")
-                .Step("before", "red-work", new Street.Parcel(1))
-                .Step("one", "red-work", new Street.Parcel(1, "ask"), after: ["before"]),
+                .Step("before", "red-work", new TeamInstallation.Parcel(1))
+                .Step("one", "red-work", new TeamInstallation.Parcel(1, "ask"), after: ["before"]),
             cancellationToken: Cancel
         );
         await intruders.UntilAsync($"SELECT '' FROM coordination.run_history WHERE run_id = '{run}' AND type = 'question-asked'");
 
         var question = (await client.GetQuestionsAsync(run, Cancel)).ShouldHaveSingleItem();
 
-        (question.StepId, question.Question).ShouldBe(("one", Street.Question));
+        (question.StepId, question.Question).ShouldBe(("one", TeamInstallation.Question));
         (await intruders.As("desk").ReadAsync($"SELECT step_id FROM coordination.coord_v1_steps WHERE run_id = '{run}'")).ShouldBe(["one"]);
         (await foreign.GetRequiredService<RunClient>().GetQuestionsAsync(cancellationToken: Cancel)).ShouldBeEmpty();
         (await intruders.As("questions").ReadAsync("SELECT body FROM coordination.own_question")).ShouldBeEmpty();
@@ -49,8 +49,8 @@ public sealed class What_a_team_for_people_sees(Intruders intruders)
         await using var desk = Client("desk");
         await using var foreign = await ForeignAsync("trees");
         var client = desk.GetRequiredService<RunClient>();
-        var plan = Plan.Named("tree").Step("one", "red-work", new Street.Parcel(7, "escalate twice"));
-        var root = await Street.Shop.SubmitAsync(plan, cancellationToken: Cancel);
+        var plan = Plan.Named("tree").Step("one", "red-work", new TeamInstallation.Parcel(7, "escalate twice"));
+        var root = await TeamInstallation.Shop.SubmitAsync(plan, cancellationToken: Cancel);
         await intruders.UntilAsync(
             $"SELECT '' FROM coordination.run_history JOIN coordination.run_child USING (run_id) WHERE root_run_id = '{root}' AND type = 'question-asked'"
         );
@@ -62,7 +62,7 @@ public sealed class What_a_team_for_people_sees(Intruders intruders)
         (await client.GetQuestionsAsync(root, Cancel)).ShouldBeEmpty();
         (await foreign.GetRequiredService<RunClient>().GetTreeQuestionsAsync(root, Cancel)).ShouldBeEmpty();
         (await intruders.As("trees").ReadAsync("SELECT '' FROM coordination.own_child_run")).ShouldBeEmpty();
-        var shown = (await Typed.RunAsync("runs", "show", $"{question.RunId}", "--database", Street.Owner)).All;
+        var shown = (await Typed.RunAsync("runs", "show", $"{question.RunId}", "--database", TeamInstallation.Owner)).All;
         foreach (var part in new[] { "\"cents\": 7", "assignee     adjusters", "default      applies at" })
             shown.ShouldContain(part);
         await client.AnswerAsync(question.RunId, question.StepId, question.QuestionId, true, "ana", Cancel);
@@ -74,8 +74,11 @@ public sealed class What_a_team_for_people_sees(Intruders intruders)
     {
         await using var desk = Client("desk");
         var client = desk.GetRequiredService<RunClient>();
-        var run = await client.SubmitAsync(Plan.Named("own").Step("one", "red-work", new Street.Parcel(1)), cancellationToken: Cancel);
-        await client.WaitAsync(run, Street.Patience, Cancel);
+        var run = await client.SubmitAsync(
+            Plan.Named("own").Step("one", "red-work", new TeamInstallation.Parcel(1)),
+            cancellationToken: Cancel
+        );
+        await client.WaitAsync(run, TeamInstallation.MaxWait, Cancel);
 
         var steps = await intruders
             .As("desk")
@@ -90,21 +93,21 @@ public sealed class What_a_team_for_people_sees(Intruders intruders)
         await using var desk = Client("desk");
         await using var foreign = await ForeignAsync("ballots");
         var (ballots, strangers) = (desk.GetRequiredService<BallotClient>(), foreign.GetRequiredService<BallotClient>());
-        var (id, sealedId) = (await OpenAsync(Street.Divisive), await OpenAsync(Street.Slow));
+        var (id, sealedId) = (await OpenAsync(TeamInstallation.Divisive), await OpenAsync(TeamInstallation.Slow));
         await intruders.UntilAsync($"SELECT '' FROM coordination.ballot WHERE ballot_id = '{id}' AND status = 'People'");
         await intruders.UntilAsync($"SELECT '' FROM coordination.ballot_record WHERE ballot_id = '{sealedId}' AND kind = 'vote'");
 
         var ballot = (await ballots.ListAsync("people", cancellationToken: Cancel)).ShouldHaveSingleItem();
 
-        (ballot.BallotId, ballot.Question, ballot.People, ballot.Voters).ShouldBe((id, Street.Divisive, 1, 3));
+        (ballot.BallotId, ballot.Question, ballot.People, ballot.Voters).ShouldBe((id, TeamInstallation.Divisive, 1, 3));
         ballot.Outcome.ShouldNotBeNull();
         (await ballots.RecordAsync(id, Cancel)).ShouldContain(line => line.Kind == "vote");
         (await ballots.GetAsync(sealedId, Cancel)).ShouldBeNull();
         (await ballots.RecordAsync(sealedId, Cancel)).ShouldBeEmpty();
         (await strangers.GetAsync(id, Cancel)).ShouldBeNull();
         (await strangers.RecordAsync(id, Cancel)).ShouldBeEmpty();
-        (await Street.Blue.GetRequiredService<BallotClient>().GetAsync(id, Cancel)).ShouldBeNull();
-        Street.Open(sealedId);
+        (await TeamInstallation.Blue.GetRequiredService<BallotClient>().GetAsync(id, Cancel)).ShouldBeNull();
+        TeamInstallation.Open(sealedId);
         var item = (await desk.GetRequiredService<PeopleInbox>().GetAsync(cancellationToken: Cancel)).Single(one => one.Ballot is not null);
         item.Options.Select(option => option.Name).ShouldBe(["refund", "review", "refuse"]);
         await Should.ThrowAsync<ArgumentException>(() => strangers.AnswerAsync(id, "refund", "eve", cancellationToken: Cancel));
@@ -115,12 +118,12 @@ public sealed class What_a_team_for_people_sees(Intruders intruders)
     [Fact]
     public async Task Another_team_is_told_which_right_it_lacks()
     {
-        var refused = await Should.ThrowAsync<DbException>(() => Street.Shop.GetQuestionsAsync(cancellationToken: Cancel));
-        var typed = await Typed.RunAsync("runs", "list", "--database", Street.Logins["shop"].Database);
+        var refused = await Should.ThrowAsync<DbException>(() => TeamInstallation.Shop.GetQuestionsAsync(cancellationToken: Cancel));
+        var typed = await Typed.RunAsync("runs", "list", "--database", TeamInstallation.Logins["shop"].Database);
 
         refused.ShouldNotBeOfType<PostgresException>();
         refused.SqlState.ShouldBe(PostgresErrorCodes.InsufficientPrivilege);
-        refused.Message.ShouldContain(Street.Logins["shop"].Name);
+        refused.Message.ShouldContain(TeamInstallation.Logins["shop"].Name);
         refused.Message.ShouldContain("--for-people");
         typed.All.ShouldContain("team's settings");
         typed.All.ShouldNotContain(PostgresErrorCodes.InsufficientPrivilege);
@@ -132,10 +135,10 @@ public sealed class What_a_team_for_people_sees(Intruders intruders)
         var id = Guid.CreateVersion7();
         Func<Task>[] calls =
         [
-            () => Street.Shop.AnswerAsync(id, "one", "pay", true, "ana", Cancel),
-            () => Street.Shop.UndoAsync(id, "ana", cancellationToken: Cancel),
-            () => Street.ShopsBallots.AnswerAsync(id, "refund", "ana", cancellationToken: Cancel),
-            () => Street.ShopsBallots.CancelAsync(id, "ana", cancellationToken: Cancel),
+            () => TeamInstallation.Shop.AnswerAsync(id, "one", "pay", true, "ana", Cancel),
+            () => TeamInstallation.Shop.UndoAsync(id, "ana", cancellationToken: Cancel),
+            () => TeamInstallation.ShopsBallots.AnswerAsync(id, "refund", "ana", cancellationToken: Cancel),
+            () => TeamInstallation.ShopsBallots.CancelAsync(id, "ana", cancellationToken: Cancel),
         ];
 
         foreach (var call in calls)
@@ -143,16 +146,16 @@ public sealed class What_a_team_for_people_sees(Intruders intruders)
     }
 
     private ServiceProvider Client(string team) =>
-        new ServiceCollection().AddCoordinationClient(Street.Logins[team].Database).BuildServiceProvider();
+        new ServiceCollection().AddCoordinationClient(TeamInstallation.Logins[team].Database).BuildServiceProvider();
 
     private async Task<ServiceProvider> ForeignAsync(string team)
     {
-        await Street.AddAsync(team, "--for-people", "--tenant", "acme");
+        await TeamInstallation.AddAsync(team, "--for-people", "--tenant", "acme");
         return Client(team);
     }
 
     private Task<Guid> OpenAsync(string question) =>
-        Street.ShopsBallots.OpenAsync(
+        TeamInstallation.ShopsBallots.OpenAsync(
             new BallotRequest
             {
                 Policy = "refund",

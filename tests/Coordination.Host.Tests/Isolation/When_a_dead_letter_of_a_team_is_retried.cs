@@ -14,13 +14,13 @@ public sealed class When_a_dead_letter_of_a_team_is_retried(Intruders intruders)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    private Street Street => intruders.Street;
+    private TeamInstallation TeamInstallation => intruders.TeamInstallation;
 
     [Fact]
     public async Task A_binding_from_the_team_s_exchange_does_not_make_it_the_host_s_message()
     {
         var (run, exchange) = (await intruders.VictimAsync(), Wire.AgentEndpoint("far-idle"));
-        await using var connection = await Street.ConnectAsync("far");
+        await using var connection = await TeamInstallation.ConnectAsync("far");
         await using var channel = await connection.CreateChannelAsync(cancellationToken: Cancel);
         await channel.ExchangeDeclareAsync(exchange, ExchangeType.Fanout, durable: true, cancellationToken: Cancel);
         await channel.ExchangeBindAsync(Wire.RunsEndpoint, exchange, "", cancellationToken: Cancel);
@@ -29,7 +29,7 @@ public sealed class When_a_dead_letter_of_a_team_is_retried(Intruders intruders)
         await intruders.ParkAsync("far", forged);
         await intruders.RetryAsync(forged);
         // A host of the last release retries without naming the author.
-        await Street.SendAsync(Street.Virtual, fromHost);
+        await TeamInstallation.SendAsync(TeamInstallation.Virtual, fromHost);
 
         await ShouldBeParkedTwiceAsync(forged, ReasonCode.SenderMismatch);
         await ShouldBeParkedTwiceAsync(fromHost, ReasonCode.SenderMismatch);
@@ -41,7 +41,7 @@ public sealed class When_a_dead_letter_of_a_team_is_retried(Intruders intruders)
     public async Task A_dead_letter_exchange_of_the_team_s_queue_does_not_either()
     {
         var (run, queue) = (await intruders.VictimAsync(), Wire.AgentEndpoint("near-idle"));
-        await using var connection = await Street.ConnectAsync("near");
+        await using var connection = await TeamInstallation.ConnectAsync("near");
         await using var channel = await connection.CreateChannelAsync(cancellationToken: Cancel);
         var arguments = new Dictionary<string, object?> { ["x-dead-letter-exchange"] = Wire.RunsEndpoint, ["x-message-ttl"] = 0 };
         await channel.ExchangeDeclareAsync(queue, ExchangeType.Fanout, durable: true, cancellationToken: Cancel);
@@ -49,7 +49,7 @@ public sealed class When_a_dead_letter_of_a_team_is_retried(Intruders intruders)
         await channel.QueueBindAsync(queue, queue, "", cancellationToken: Cancel);
         var fromHost = Intruders.Cancellation(run, queue);
 
-        await Street.SendAsync(Street.Virtual, fromHost);
+        await TeamInstallation.SendAsync(TeamInstallation.Virtual, fromHost);
 
         await ShouldBeParkedTwiceAsync(fromHost, ReasonCode.SenderMismatch);
         await channel.QueueDeleteAsync(queue, cancellationToken: Cancel);
@@ -60,8 +60,8 @@ public sealed class When_a_dead_letter_of_a_team_is_retried(Intruders intruders)
     public async Task A_message_that_the_team_sent_without_a_user_stays_anonymous()
     {
         var run = await intruders.VictimAsync();
-        var message = Team.SentBy(Street.Logins["desk"].Name, Intruders.Cancellation(run));
-        await using var connection = await Street.ConnectAsync("far");
+        var message = Team.SentBy(TeamInstallation.Logins["desk"].Name, Intruders.Cancellation(run));
+        await using var connection = await TeamInstallation.ConnectAsync("far");
         await using var channel = await connection.CreateChannelAsync(cancellationToken: Cancel);
         var properties = new BasicProperties
         {
@@ -80,14 +80,14 @@ public sealed class When_a_dead_letter_of_a_team_is_retried(Intruders intruders)
     public async Task An_event_that_the_team_forged_reaches_no_subscriber()
     {
         var (run, events) = (Guid.CreateVersion7(), $"events-{Guid.NewGuid():N}");
-        await using var connection = await Street.ConnectAsync(Street.Virtual);
+        await using var connection = await TeamInstallation.ConnectAsync(TeamInstallation.Virtual);
         await using var channel = await connection.CreateChannelAsync(cancellationToken: Cancel);
         await channel.ExchangeDeclareAsync(events, ExchangeType.Fanout, cancellationToken: Cancel);
         var subscriber = (await channel.QueueDeclareAsync(cancellationToken: Cancel)).QueueName;
         await channel.QueueBindAsync(subscriber, events, "", cancellationToken: Cancel);
         var forged = Intruders.Cancellation(run, events);
 
-        await Street.StoreAsync("far", forged);
+        await TeamInstallation.StoreAsync("far", forged);
 
         await ShouldBeParkedTwiceAsync(forged, ReasonCode.SenderMismatch);
         (await channel.BasicGetAsync(subscriber, autoAck: true, Cancel)).ShouldBeNull();
@@ -96,13 +96,15 @@ public sealed class When_a_dead_letter_of_a_team_is_retried(Intruders intruders)
     [Fact]
     public async Task The_next_owner_of_the_agent_type_neither_reads_nor_follows_it()
     {
-        await Street.AddAsync("first", "--agents", "moved");
+        await TeamInstallation.AddAsync("first", "--agents", "moved");
         var forged = Order(Guid.CreateVersion7(), "moved");
         await intruders.ParkAsync("first", forged);
-        (await Street.TypeAsync("remove", Street.NameOf("first"), "--management", Street.Management)).ExitCode.ShouldBe(0);
-        Street.Logins.Remove("first");
-        await Street.AddAsync("heir", "--agents", "moved");
-        await Street.StartAsync("heir", "moved");
+        (
+            await TeamInstallation.TypeAsync("remove", TeamInstallation.NameOf("first"), "--management", TeamInstallation.Management)
+        ).ExitCode.ShouldBe(0);
+        TeamInstallation.Logins.Remove("first");
+        await TeamInstallation.AddAsync("heir", "--agents", "moved");
+        await TeamInstallation.StartAsync("heir", "moved");
         await intruders.UntilAsync("SELECT '' FROM coordination.agent_type WHERE agent_type = 'moved'");
 
         (await intruders.As("heir").ReadAsync("SELECT reason FROM coordination.dead_letter")).ShouldBeEmpty();
@@ -110,20 +112,24 @@ public sealed class When_a_dead_letter_of_a_team_is_retried(Intruders intruders)
 
         var letter = await ParkedAsync(forged);
         letter.Reason.ShouldBe(ReasonCode.SenderMismatch);
-        letter.Detail.ShouldContain(Street.NameOf("first"));
+        letter.Detail.ShouldContain(TeamInstallation.NameOf("first"));
     }
 
     [Fact]
     public async Task A_command_of_the_host_that_the_team_s_worker_parked_is_carried_out()
     {
-        await Street.AddAsync("green", "--agents", Street.Vacant);
-        var run = await Street.Shop.SubmitAsync(Plan.Named("parked").Step("one", Street.Vacant, new Street.Parcel(1)), null, Cancel);
+        await TeamInstallation.AddAsync("green", "--agents", TeamInstallation.Vacant);
+        var run = await TeamInstallation.Shop.SubmitAsync(
+            Plan.Named("parked").Step("one", TeamInstallation.Vacant, new TeamInstallation.Parcel(1)),
+            null,
+            Cancel
+        );
         await intruders.UntilAsync($"SELECT '' FROM coordination.run_history WHERE run_id = '{run}' AND type = 'step-dispatched'");
         await intruders.Owner.ReadAsync($"DELETE FROM coordination.outbox WHERE group_id = '{run}' AND token IS NULL");
-        var command = Order(run, Street.Vacant);
+        var command = Order(run, TeamInstallation.Vacant);
         await intruders.ParkAsync("green", command);
-        await Street.StartAsync("green", Street.Vacant);
-        await intruders.UntilAsync($"SELECT '' FROM coordination.agent_type WHERE agent_type = '{Street.Vacant}'");
+        await TeamInstallation.StartAsync("green", TeamInstallation.Vacant);
+        await intruders.UntilAsync($"SELECT '' FROM coordination.agent_type WHERE agent_type = '{TeamInstallation.Vacant}'");
 
         await intruders.RetryAsync(command);
 
@@ -134,20 +140,20 @@ public sealed class When_a_dead_letter_of_a_team_is_retried(Intruders intruders)
     [Fact]
     public async Task A_forged_header_puts_the_blame_on_no_other_team()
     {
-        var desk = Street.Logins["desk"].Name;
+        var desk = TeamInstallation.Logins["desk"].Name;
         var sent = Team.With(Intruders.Result(Guid.CreateVersion7(), "one"), Team.AuthorHeader, desk);
         var parked = Team.SentBy(desk, Order(Guid.CreateVersion7(), "far-work"));
 
-        await Street.SendAsync("far", sent);
+        await TeamInstallation.SendAsync("far", sent);
         await intruders.ParkAsync("far", parked);
         await intruders.RetryAsync(parked);
 
         foreach (var letter in (DeadLetter[])[await ParkedAsync(sent), await ParkedAsync(parked)])
-            $"{letter.Detail} {string.Join(' ', letter.Message.Headers.Values)}".ShouldNotContain(Street.NameOf("desk"));
+            $"{letter.Detail} {string.Join(' ', letter.Message.Headers.Values)}".ShouldNotContain(TeamInstallation.NameOf("desk"));
     }
 
     private static OutgoingMessage Order(Guid run, string agentType) =>
-        Street.Message(
+        TeamInstallation.Message(
             Wire.AgentEndpoint(agentType),
             new ExecuteStep
             {
@@ -155,7 +161,7 @@ public sealed class When_a_dead_letter_of_a_team_is_retried(Intruders intruders)
                 StepId = "one",
                 Attempt = 1,
                 AgentType = agentType,
-                Input = JsonSerializer.SerializeToElement(new Street.Parcel(1), JsonSerializerOptions.Web),
+                Input = JsonSerializer.SerializeToElement(new TeamInstallation.Parcel(1), JsonSerializerOptions.Web),
                 TimeoutMs = 60_000,
             },
             run
@@ -171,6 +177,6 @@ public sealed class When_a_dead_letter_of_a_team_is_retried(Intruders intruders)
     private async Task<DeadLetter> ParkedAsync(OutgoingMessage message)
     {
         await intruders.UntilAsync($"SELECT '' FROM coordination.dead_letter WHERE message_id = '{message.MessageId}' AND state = 'open'");
-        return await Street.ParkedAsync(message);
+        return await TeamInstallation.ParkedAsync(message);
     }
 }

@@ -21,8 +21,12 @@ public sealed class When_a_host_without_locks_changes_a_run(Intruders intruders)
 
     private async Task<Guid> RunAsync(params string[] locks)
     {
-        var (runs, cancel) = (intruders.Street.Host<RunClient>(), TestContext.Current.CancellationToken);
-        var run = await runs.SubmitAsync(Plan.Named("short").Step("one", "near-work", new Street.Parcel(1)).RunLocks(locks), null, cancel);
+        var (runs, cancel) = (intruders.TeamInstallation.Host<RunClient>(), TestContext.Current.CancellationToken);
+        var run = await runs.SubmitAsync(
+            Plan.Named("short").Step("one", "near-work", new TeamInstallation.Parcel(1)).RunLocks(locks),
+            null,
+            cancel
+        );
         await intruders.UntilAsync($"SELECT '' FROM coordination.run WHERE run_id = '{run}' AND ended_at IS NOT NULL");
         return run;
     }

@@ -18,35 +18,39 @@ public sealed class When_a_team_emits_an_event(Intruders intruders)
     [Fact]
     public async Task It_waits_for_the_right_to_publish_and_reaches_the_consumer_of_a_subscribing_team()
     {
-        var street = intruders.Street;
-        await street.AddAsync("post", "--agents", "post-work");
-        await street.AddAsync("mail", "--subscribes", EventType);
+        var installation = intruders.TeamInstallation;
+        await installation.AddAsync("post", "--agents", "post-work");
+        await installation.AddAsync("mail", "--subscribes", EventType);
         var received = new TaskCompletionSource<ParcelSent>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var subscriber = Subscriber(new Uri(street.Logins["mail"].Broker), $"events-{street.NameOf("mail")}", received);
+        await using var subscriber = Subscriber(
+            new Uri(installation.Logins["mail"].Broker),
+            $"events-{installation.NameOf("mail")}",
+            received
+        );
         var bus = subscriber.GetRequiredService<IBusControl>();
-        await bus.StartAsync(Cancel).WaitAsync(Street.Patience, Cancel);
+        await bus.StartAsync(Cancel).WaitAsync(TeamInstallation.MaxWait, Cancel);
         var runs = (
-            await street.StartAsync("post", services => services.AddAgent<Sender>("post-work"))
+            await installation.StartAsync("post", services => services.AddAgent<Sender>("post-work"))
         ).Services.GetRequiredService<RunClient>();
         await intruders.UntilAsync("SELECT '' FROM coordination.agent_type WHERE agent_type = 'post-work'");
 
-        var run = await runs.SubmitAsync(Plan.Named("post").Step("send", "post-work", new Street.Parcel(7)), null, Cancel);
+        var run = await runs.SubmitAsync(Plan.Named("post").Step("send", "post-work", new TeamInstallation.Parcel(7)), null, Cancel);
         await intruders.UntilAsync($"SELECT '' FROM coordination.run_history h WHERE run_id = '{run}' AND h::text LIKE '%--publishes%'");
         received.Task.IsCompleted.ShouldBeFalse();
-        var granted = await street.TypeAsync(
+        var granted = await installation.TypeAsync(
             "add",
-            street.NameOf("post"),
+            installation.NameOf("post"),
             "--agents",
             "post-work",
             "--publishes",
             EventType,
             "--management",
-            street.Management
+            installation.Management
         );
 
         granted.ExitCode.ShouldBe(ExitCode.Ok, granted.All);
-        (await received.Task.WaitAsync(Street.Patience, Cancel)).ShouldBe(new ParcelSent(7));
-        (await runs.WaitAsync(run, Street.Patience, Cancel)).Status.ShouldBe("completed");
+        (await received.Task.WaitAsync(TeamInstallation.MaxWait, Cancel)).ShouldBe(new ParcelSent(7));
+        (await runs.WaitAsync(run, TeamInstallation.MaxWait, Cancel)).Status.ShouldBe("completed");
         await bus.StopAsync(Cancel);
     }
 
@@ -81,9 +85,13 @@ public sealed class When_a_team_emits_an_event(Intruders intruders)
         public Task Consume(ConsumeContext<ParcelSent> context) => Task.FromResult(received.TrySetResult(context.Message));
     }
 
-    private sealed class Sender : IAgent<Street.Parcel, Street.Parcel>
+    private sealed class Sender : IAgent<TeamInstallation.Parcel, TeamInstallation.Parcel>
     {
-        public Task<Street.Parcel> ExecuteAsync(Street.Parcel input, AgentContext context, CancellationToken cancellationToken)
+        public Task<TeamInstallation.Parcel> ExecuteAsync(
+            TeamInstallation.Parcel input,
+            AgentContext context,
+            CancellationToken cancellationToken
+        )
         {
             context.Emit(new ParcelSent(input.Cents));
             return Task.FromResult(input);

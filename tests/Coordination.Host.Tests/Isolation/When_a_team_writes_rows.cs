@@ -12,7 +12,7 @@ public sealed class When_a_team_writes_rows(Intruders intruders)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    private Street Street => intruders.Street;
+    private TeamInstallation TeamInstallation => intruders.TeamInstallation;
 
     [Theory]
     [InlineData("near")]
@@ -43,7 +43,7 @@ public sealed class When_a_team_writes_rows(Intruders intruders)
     [Fact]
     public async Task It_cannot_claim_the_vote_of_another_voter()
     {
-        var ballot = await OpenAsync(Street.Slow);
+        var ballot = await OpenAsync(TeamInstallation.Slow);
         await intruders.UntilAsync($"SELECT '' FROM coordination.step_claim WHERE run_id = '{ballot}' AND agent_type = 'blue-vote'");
 
         await intruders.As("near").ShouldRefuseAsync(Claim("near", ballot, "vote-1~blue-vote", 2));
@@ -51,8 +51,8 @@ public sealed class When_a_team_writes_rows(Intruders intruders)
         await intruders.As("red").ShouldRefuseAsync(Claim("red", ballot, "vote-2~red-vote", 1, type: "red-vote"));
         await intruders.As("red").ShouldRefuseAsync(Claim("red", ballot, "vote-1~blue-vote", 1, type: "red-vote"));
 
-        Street.Open(ballot);
-        (await Street.ShopsBallots.WaitAsync(ballot, Street.Patience, Cancel)).Option.ShouldBe("refund");
+        TeamInstallation.Open(ballot);
+        (await TeamInstallation.ShopsBallots.WaitAsync(ballot, TeamInstallation.MaxWait, Cancel)).Option.ShouldBe("refund");
     }
 
     [Fact]
@@ -60,17 +60,17 @@ public sealed class When_a_team_writes_rows(Intruders intruders)
     public async Task It_claims_the_compensation_of_another_team_s_step_and_reads_nothing_of_the_step()
     {
         var plan = Plan.Named("undone")
-            .Step("paid", "red-work", new Street.Parcel(1, "secret"))
+            .Step("paid", "red-work", new TeamInstallation.Parcel(1, "secret"))
             .UndoneBy("near-work")
-            .Step("slow", "blue-work", new Street.Parcel(2), after: ["paid"]);
-        var run = await Street.Shop.SubmitAsync(plan, null, Cancel);
+            .Step("slow", "blue-work", new TeamInstallation.Parcel(2), after: ["paid"]);
+        var run = await TeamInstallation.Shop.SubmitAsync(plan, null, Cancel);
         await intruders.UntilAsync($"SELECT '' FROM coordination.step_claim WHERE run_id = '{run}' AND step_id = 'slow'");
         var near = intruders.As("near");
         await near.ShouldRefuseAsync(Claim("near", run, "paid", 2, compensating: true));
 
-        await Street.Shop.CancelAsync(run, "shop", cancellationToken: Cancel);
+        await TeamInstallation.Shop.CancelAsync(run, "shop", cancellationToken: Cancel);
 
-        (await Street.Shop.WaitAsync(run, Street.Patience, Cancel)).Compensated.ShouldBe(["paid"]);
+        (await TeamInstallation.Shop.WaitAsync(run, TeamInstallation.MaxWait, Cancel)).Compensated.ShouldBe(["paid"]);
         await near.ShouldRefuseAsync(Claim("near", run, "paid", 2));
         (await near.ReadAsync($"SELECT kind FROM coordination.effect_journal WHERE run_id = '{run}' AND NOT compensating")).ShouldBeEmpty();
     }
@@ -78,10 +78,10 @@ public sealed class When_a_team_writes_rows(Intruders intruders)
     [Fact]
     public async Task It_cannot_use_up_the_retry_budget_of_others()
     {
-        var red = (await Street.StartAsync("red", "red-work")).GetRequiredService<IRetryBudgets>();
+        var red = (await TeamInstallation.StartAsync("red", "red-work")).GetRequiredService<IRetryBudgets>();
         await using var shared = new ServiceCollection()
             .AddLogging()
-            .AddCoordination(backbone => backbone.UseRabbitMq(Street.Virtual.ToString()).UsePostgres(Street.Owner))
+            .AddCoordination(backbone => backbone.UseRabbitMq(TeamInstallation.Virtual.ToString()).UsePostgres(TeamInstallation.Owner))
             .AddAgent<Idle>("shared-work")
             .BuildServiceProvider();
         (await red.TryTakeAsync("other", Cancel)).ShouldBeTrue();
@@ -109,7 +109,7 @@ public sealed class When_a_team_writes_rows(Intruders intruders)
     public async Task It_cannot_use_up_another_tenant_s_decision_or_touch_its_guards()
     {
         var ballot = await OpenAsync("Refund?");
-        await Street.ShopsBallots.WaitAsync(ballot, Street.Patience, Cancel);
+        await TeamInstallation.ShopsBallots.WaitAsync(ballot, TeamInstallation.MaxWait, Cancel);
         await intruders.Owner.ReadAsync(
             $"INSERT INTO coordination.effect_guard VALUES ('default', 'expired', 'key', 'pay', '{ballot}', 'x', now() - interval '1 hour')"
         );
@@ -171,19 +171,23 @@ public sealed class When_a_team_writes_rows(Intruders intruders)
     public async Task It_does_not_join_the_run_of_another_team_by_its_business_scope()
     {
         var options = new SubmitOptions { Requester = "shop", BusinessScope = "order-1" };
-        var plan = Plan.Named("scoped").Step("slow", "blue-work", new Street.Parcel(1));
-        var other = Street.Blue.GetRequiredService<RunClient>();
+        var plan = Plan.Named("scoped").Step("slow", "blue-work", new TeamInstallation.Parcel(1));
+        var other = TeamInstallation.Blue.GetRequiredService<RunClient>();
         var first = await other.SubmitAsync(plan, options, Cancel);
         await intruders.UntilAsync($"SELECT '' FROM coordination.run WHERE run_id = '{first}'");
 
-        var second = await Street.Shop.WaitAsync(await Street.Shop.SubmitAsync(plan, options, Cancel), TimeSpan.FromSeconds(10), Cancel);
+        var second = await TeamInstallation.Shop.WaitAsync(
+            await TeamInstallation.Shop.SubmitAsync(plan, options, Cancel),
+            TimeSpan.FromSeconds(10),
+            Cancel
+        );
 
         (second.Status, second.Reason).ShouldBe(("rejected", ReasonCode.IdempotencyConflict));
-        Street.Open(first);
+        TeamInstallation.Open(first);
     }
 
     private Task<Guid> OpenAsync(string question) =>
-        Street.ShopsBallots.OpenAsync(
+        TeamInstallation.ShopsBallots.OpenAsync(
             new BallotRequest
             {
                 Policy = "refund",

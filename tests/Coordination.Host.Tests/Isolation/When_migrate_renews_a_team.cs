@@ -14,7 +14,7 @@ public sealed class When_migrate_renews_a_team(Intruders intruders)
     [Fact]
     public async Task It_holds_no_table_while_it_waits_for_another_and_names_a_team_that_blocks_it()
     {
-        var login = intruders.Street.Logins["near"].Name;
+        var login = intruders.TeamInstallation.Logins["near"].Name;
         await intruders.Owner.ReadAsync($"COMMENT ON POLICY \"{login} SELECT\" ON coordination.outbox IS NULL");
         await using var worker = await intruders.As("far").OpenConnectionAsync(Cancel);
         await ExecuteAsync(worker, "BEGIN; SET LOCAL lock_timeout = '500ms'; SELECT FROM coordination.retry_budget");
@@ -25,9 +25,9 @@ public sealed class When_migrate_renews_a_team(Intruders intruders)
         await ExecuteAsync(worker, "SELECT FROM coordination.outbox, coordination.step_claim, coordination.effect_journal");
         var blocked = await migrating;
         blocked.ExitCode.ShouldBe(ExitCode.Failed);
-        blocked.Error.ShouldContain(intruders.Street.Logins["far"].Name);
+        blocked.Error.ShouldContain(intruders.TeamInstallation.Logins["far"].Name);
         await ExecuteAsync(worker, "COMMIT");
-        (await MigrateAsync()).Out.ShouldContain($"teams/{intruders.Street.NameOf("near")}");
+        (await MigrateAsync()).Out.ShouldContain($"teams/{intruders.TeamInstallation.NameOf("near")}");
         await intruders.ShouldCompleteAsync(await intruders.VictimAsync(withNear: true));
     }
 
@@ -49,14 +49,14 @@ public sealed class When_migrate_renews_a_team(Intruders intruders)
         );
 
         var sum = await intruders
-            .Street.Host<IUnitOfWorkFactory>()
+            .TeamInstallation.Host<IUnitOfWorkFactory>()
             .QueryAsync(new Statement("SELECT n + m FROM public.first, public.second"), row => row.GetInt32(0), Cancel);
 
         sum.ShouldBe([3]);
         await locking;
     }
 
-    private Task<Typed> MigrateAsync() => Typed.RunAsync("migrate", "--database", intruders.Street.Owner);
+    private Task<Typed> MigrateAsync() => Typed.RunAsync("migrate", "--database", intruders.TeamInstallation.Owner);
 
     private static async Task ExecuteAsync(NpgsqlConnection connection, string sql)
     {

@@ -16,7 +16,7 @@ public sealed class When_teams_have_budgets(Intruders intruders, PayingTeams tea
 
     private NpgsqlDataSource Tin => intruders.As("tin");
 
-    private string GoldsBudget => $"team:{intruders.Street.NameOf("gold")}/month";
+    private string GoldsBudget => $"team:{intruders.TeamInstallation.NameOf("gold")}/month";
 
     [Fact]
     [Trait("req", "BKP-15")]
@@ -42,7 +42,8 @@ public sealed class When_teams_have_budgets(Intruders intruders, PayingTeams tea
             HoldAndRaiseAsync(teams.Tin, teams.TinsScope, "tin-work")
         );
 
-        var byTeam = $"SELECT DISTINCT agent_type FROM coordination.coord_v1_spend WHERE team = '{intruders.Street.NameOf("gold")}'";
+        var byTeam =
+            $"SELECT DISTINCT agent_type FROM coordination.coord_v1_spend WHERE team = '{intruders.TeamInstallation.NameOf("gold")}'";
         (await intruders.Owner.ReadAsync(byTeam)).ShouldBe(["gold-work"]);
 
         async Task HoldAndRaiseAsync(RunClient client, BudgetScope scope, string agentType)
@@ -108,7 +109,7 @@ public sealed class When_teams_have_budgets(Intruders intruders, PayingTeams tea
     {
         var before = (await teams.Budgets.FindAsync(GoldsBudget, Cancel))!.SpentUsd;
         var plan = PlanOf("gold-work", new Purchase(1, Purchase.InCall)).Step("other", "tin-work", new Purchase(0));
-        var run = await intruders.Street.Shop.SubmitAsync(plan, null, Cancel);
+        var run = await intruders.TeamInstallation.Shop.SubmitAsync(plan, null, Cancel);
         var inFlight = $"SELECT effect_key FROM coordination.spend WHERE run_id = '{run}' AND state = 'begun'";
         await intruders.UntilAsync(inFlight);
         await intruders.UntilAsync(
@@ -118,7 +119,7 @@ public sealed class When_teams_have_budgets(Intruders intruders, PayingTeams tea
         await Tin.ReadAsync(Outcome(run, "other", (await intruders.Owner.ReadAsync(inFlight))[0], "7000000"));
 
         teams.Gate(run).SetResult();
-        await CompletedAsync(intruders.Street.Shop, run);
+        await CompletedAsync(intruders.TeamInstallation.Shop, run);
         await teams.SettledAsync(run);
         (await teams.Budgets.FindAsync(GoldsBudget, Cancel))!.SpentUsd.ShouldBe(before + 0.02m);
     }
@@ -129,7 +130,11 @@ public sealed class When_teams_have_budgets(Intruders intruders, PayingTeams tea
         var before = await GoldsBudgetsAsync();
         Guid[] runs = [Guid.CreateVersion7(), Guid.CreateVersion7()];
 
-        await intruders.Street.SendAsync("tin", Submission(runs[0], origin: teams.GoldsRun), Submission(runs[1], origin: teams.TinsRun));
+        await intruders.TeamInstallation.SendAsync(
+            "tin",
+            Submission(runs[0], origin: teams.GoldsRun),
+            Submission(runs[1], origin: teams.TinsRun)
+        );
 
         await Task.WhenAll(runs.Select(teams.SettledAsync));
         var links = $"SELECT run_id::text FROM coordination.run_chain WHERE run_id IN ('{runs[0]}', '{runs[1]}')";
@@ -137,7 +142,7 @@ public sealed class When_teams_have_budgets(Intruders intruders, PayingTeams tea
         (await GoldsBudgetsAsync()).ShouldBe(before);
 
         static OutgoingMessage Submission(Guid run, Guid origin) =>
-            Street.Message(
+            TeamInstallation.Message(
                 Wire.RunsEndpoint,
                 new SubmitRun
                 {
@@ -189,8 +194,8 @@ public sealed class When_teams_have_budgets(Intruders intruders, PayingTeams tea
         // Another team submits, so that its polls for the run's end do not pass the counter.
         async Task<IReadOnlyList<int>> RoundTripsAsync(string agentType, Purchase purchase)
         {
-            var run = await intruders.Street.Shop.SubmitAsync(PlanOf(agentType, purchase), null, Cancel);
-            var ended = await CompletedAsync(intruders.Street.Shop, run);
+            var run = await intruders.TeamInstallation.Shop.SubmitAsync(PlanOf(agentType, purchase), null, Cancel);
+            var ended = await CompletedAsync(intruders.TeamInstallation.Shop, run);
             // Other tests compare the budget's amounts, so this one leaves no call unsettled.
             await teams.SettledAsync(run);
             return OutputOf(ended).RoundTrips;

@@ -70,7 +70,7 @@ public sealed class When_teams_share_a_backend(Intruders intruders, SharingTeams
         await teams.ShouldCompleteAsync("oak", runs);
         calls.Of("elm").ShouldBe(0);
         (await intruders.Owner.ReadAsync($"SELECT team FROM coordination.backend_state WHERE name = '{Backend}' AND {IsOpen}")).ShouldBe([
-            intruders.Street.NameOf("elm"),
+            intruders.TeamInstallation.NameOf("elm"),
         ]);
     }
 
@@ -91,7 +91,7 @@ public sealed class When_teams_share_a_backend(Intruders intruders, SharingTeams
         }
 
         (await elm.ReadAsync("SELECT concat(version, state, others) FROM coordination.backend_read('private')")).ShouldBe([
-            $"{intruders.Street.NameOf("oak")} 500 3",
+            $"{intruders.TeamInstallation.NameOf("oak")} 500 3",
         ]);
         (await elm.ReadAsync("SELECT coordination.backend_write('private', 7, 8, 'forged', 0, 0)::text")).ShouldBe(["false"]);
         (await intruders.Owner.ReadAsync($"SELECT state FROM {Row("private", "oak")}")).ShouldBe(["secret"]);
@@ -101,11 +101,11 @@ public sealed class When_teams_share_a_backend(Intruders intruders, SharingTeams
     private static string Permits => "coalesce(jsonb_path_query_first(state::jsonb, '$.members.*.permits')::text, '0')";
 
     private string Row(string backend, string team) =>
-        $"coordination.backend_state WHERE name = '{backend}' AND team = '{intruders.Street.NameOf(team)}'";
+        $"coordination.backend_state WHERE name = '{backend}' AND team = '{intruders.TeamInstallation.NameOf(team)}'";
 
     private async Task<SharingTeams.HeldCalls> DeclareAsync(string backend)
     {
-        var settings = $$$"""{"concurrency": 8, "weights": {"{{{intruders.Street.NameOf("oak")}}}": 3}}""";
+        var settings = $$$"""{"concurrency": 8, "weights": {"{{{intruders.TeamInstallation.NameOf("oak")}}}": 3}}""";
         await intruders.Owner.ReadAsync($"INSERT INTO coordination.backend VALUES ('{backend}', '{settings}', now(), 'ada')");
         return teams.CallsAt(backend);
     }

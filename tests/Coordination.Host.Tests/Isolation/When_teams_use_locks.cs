@@ -72,11 +72,11 @@ public sealed class When_teams_use_locks(Intruders intruders, LockingTeams teams
     [Fact]
     public async Task A_team_without_prefixes_cannot_lock_a_run()
     {
-        var shop = intruders.Street.Shop;
+        var shop = intruders.TeamInstallation.Shop;
 
         var id = await shop.SubmitAsync(Plan.Named("whole").RunLocks("account/4").Step("one", "ash", new Entry("")), null, Cancel);
 
-        (await shop.WaitAsync(id, Street.Patience, Cancel)).Reason.ShouldBe(ReasonCode.AdmissionDenied);
+        (await shop.WaitAsync(id, TeamInstallation.MaxWait, Cancel)).Reason.ShouldBe(ReasonCode.AdmissionDenied);
     }
 
     [Fact]
@@ -98,14 +98,14 @@ public sealed class When_teams_use_locks(Intruders intruders, LockingTeams teams
             (await Should.ThrowAsync<InvalidOperationException>(call)).Message.ShouldStartWith(ReasonCode.AdmissionDenied);
         (await ash.HistoryAsync("ash/5", cancellationToken: Cancel))
             .ShouldHaveSingleItem()
-            .WrittenBy.ShouldStartWith(intruders.Street.Logins["ash"].Name);
+            .WrittenBy.ShouldStartWith(intruders.TeamInstallation.Logins["ash"].Name);
     }
 
     [Fact]
     public async Task A_team_of_another_tenant_has_its_own_records_of_the_same_name()
     {
-        await intruders.Street.AddAsync("yew", "--tenant", "acme", "--locks", "*");
-        var yew = (await intruders.Street.StartAsync("yew", _ => { })).Services.GetRequiredService<RecordClient>();
+        await intruders.TeamInstallation.AddAsync("yew", "--tenant", "acme", "--locks", "*");
+        var yew = (await intruders.TeamInstallation.StartAsync("yew", _ => { })).Services.GetRequiredService<RecordClient>();
         await teams.Records("ash").PutAsync("account/6", "ours", ifVersion: 0, cancellationToken: Cancel);
 
         await yew.PutAsync("account/6", "theirs", ifVersion: 0, cancellationToken: Cancel);
@@ -135,8 +135,8 @@ public sealed class When_teams_use_locks(Intruders intruders, LockingTeams teams
         await using var open = await intruders.As("ash").OpenConnectionAsync(Cancel);
         var run = await HangAsync("account/8", TimeSpan.FromHours(1), open);
 
-        await using var work = intruders.Street.Host<IUnitOfWorkFactory>().Create();
-        await intruders.Street.Host<LockAdmin>().ReleaseAsync(work, Envelope.DefaultTenant, "account/8", run, "ada", Cancel);
+        await using var work = intruders.TeamInstallation.Host<IUnitOfWorkFactory>().Create();
+        await intruders.TeamInstallation.Host<LockAdmin>().ReleaseAsync(work, Envelope.DefaultTenant, "account/8", run, "ada", Cancel);
         await work.CommitAsync(Cancel);
 
         await ShouldHaveLostAsync(run, "ada released");
@@ -145,28 +145,28 @@ public sealed class When_teams_use_locks(Intruders intruders, LockingTeams teams
     [Fact]
     public async Task The_prefixes_change_only_when_the_command_names_them()
     {
-        var street = intruders.Street;
-        await street.AddAsync("box", "--locks", "account/, bücher/");
+        var installation = intruders.TeamInstallation;
+        await installation.AddAsync("box", "--locks", "account/, bücher/");
 
         await ChangeAsync("--agents", "box");
-        await intruders.Owner.ReadAsync($"COMMENT ON POLICY \"{street.Logins["box"].Name} SELECT\" ON coordination.outbox IS NULL");
-        (await Typed.RunAsync("migrate", "--database", street.Owner)).Out.ShouldContain($"teams/{street.NameOf("box")}");
+        await intruders.Owner.ReadAsync($"COMMENT ON POLICY \"{installation.Logins["box"].Name} SELECT\" ON coordination.outbox IS NULL");
+        (await Typed.RunAsync("migrate", "--database", installation.Owner)).Out.ShouldContain($"teams/{installation.NameOf("box")}");
         (await ListedAsync()).ShouldBe(["account/", "bücher/"]);
         await ChangeAsync("--locks", "ledger/");
         (await ListedAsync()).ShouldBe(["ledger/"]);
-        (await Typed.RunAsync("teams", "list", "--database", street.Owner)).Out.ShouldContain("ledger/");
+        (await Typed.RunAsync("teams", "list", "--database", installation.Owner)).Out.ShouldContain("ledger/");
         await ChangeAsync("--locks", "");
         (await ListedAsync()).ShouldBeEmpty();
 
         async Task ChangeAsync(params string[] options) =>
-            (await street.TypeAsync(["add", street.NameOf("box"), .. options, "--management", street.Management])).ExitCode.ShouldBe(
-                ExitCode.Ok
-            );
+            (
+                await installation.TypeAsync(["add", installation.NameOf("box"), .. options, "--management", installation.Management])
+            ).ExitCode.ShouldBe(ExitCode.Ok);
 
         async Task<IEnumerable<string?>> ListedAsync() =>
-            (await street.TypeAsync("list"))
+            (await installation.TypeAsync("list"))
                 .Json.EnumerateArray()
-                .Single(team => team.GetProperty("name").GetString() == street.NameOf("box"))
+                .Single(team => team.GetProperty("name").GetString() == installation.NameOf("box"))
                 .GetProperty("locks")
                 .EnumerateArray()
                 .Select(prefix => prefix.GetString());
@@ -178,20 +178,20 @@ public sealed class When_teams_use_locks(Intruders intruders, LockingTeams teams
     [InlineData("o'brien/")]
     public async Task An_invalid_prefix_is_a_usage_error(string prefix)
     {
-        var typed = await intruders.Street.TypeAsync("add", "never", "--locks", prefix, "--print");
+        var typed = await intruders.TeamInstallation.TypeAsync("add", "never", "--locks", prefix, "--print");
 
         typed.ExitCode.ShouldBe(ExitCode.Usage);
         typed.All.ShouldContain("is not a valid lock prefix");
     }
 
-    private string Refusal(string team, string name) => $"team '{intruders.Street.NameOf(team)}' may not use '{name}'";
+    private string Refusal(string team, string name) => $"team '{intruders.TeamInstallation.NameOf(team)}' may not use '{name}'";
 
     /// <summary>Starts a step that never returns, and locks its claim in a transaction of the team that stays open.</summary>
     private async Task<Guid> HangAsync(string name, TimeSpan hold, NpgsqlConnection ofTeam)
     {
         var plan = Plan.Named("hang").Step("one", "ash", new Entry(name, Hangs: true)).Locks(name).HoldLimit(hold);
         var run = await teams.Runs("ash").SubmitAsync(plan, null, Cancel);
-        await Eventually.Until(() => teams.Tokens.ContainsKey((run, "one")), Street.Patience, "the step to start", Cancel);
+        await Eventually.Until(() => teams.Tokens.ContainsKey((run, "one")), TeamInstallation.MaxWait, "the step to start", Cancel);
         await using var locking = new NpgsqlCommand(
             $"BEGIN; SELECT FROM coordination.step_claim WHERE run_id = '{run}' FOR UPDATE",
             ofTeam

@@ -16,8 +16,8 @@ public sealed class When_the_steps_of_a_team_wait(Intruders intruders)
     [Fact]
     public async Task Its_fairness_keys_take_turns_and_the_claims_of_another_tenant_do_not_count()
     {
-        await using var host = Store(intruders.Street.Owner);
-        await using var team = Store(intruders.Street.Logins["far"].Database);
+        await using var host = Store(intruders.TeamInstallation.Owner);
+        await using var team = Store(intruders.TeamInstallation.Logins["far"].Database);
         var units = host.GetRequiredService<IUnitOfWorkFactory>();
         await using (var work = units.Create())
         {
@@ -47,7 +47,7 @@ public sealed class When_the_steps_of_a_team_wait(Intruders intruders)
                 Priority = priority,
                 FairnessKey = key,
             };
-            var envelope = intruders.Street.Host<EnvelopeFactory>().Root(command.RunId, tenant);
+            var envelope = intruders.TeamInstallation.Host<EnvelopeFactory>().Root(command.RunId, tenant);
             new Attempts(units, () => [], TimeProvider.System).LeaveForAnyone(work, command, command.AgentType, envelope);
         }
     }

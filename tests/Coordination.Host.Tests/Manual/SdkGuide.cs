@@ -10,7 +10,7 @@ namespace Coordination.Host.Tests.Manual;
 /// <param name="variables">Further variables of each terminal.</param>
 internal sealed class SdkGuide(string page, string runtime, Dictionary<string, string> variables) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
 
     private readonly DirectoryInfo root = Directory.CreateTempSubdirectory("coordination-guide-");
     private readonly Queue<ManualBlock> commands = new(ManualBlock.Of(page).Where(block => block.Mark == ManualBlock.SdkCommands));
@@ -23,7 +23,7 @@ internal sealed class SdkGuide(string page, string runtime, Dictionary<string, s
 
     private string Folder => Path.Combine(root.FullName, "shop");
 
-    public static Task<string> TypeAsync(Terminal terminal, string block) => terminal.TypeAsync(block + "\necho\n", Patience, Cancel);
+    public static Task<string> TypeAsync(Terminal terminal, string block) => terminal.TypeAsync(block + "\necho\n", MaxWait, Cancel);
 
     public void Dispose() => root.Delete(recursive: true);
 
@@ -73,7 +73,7 @@ internal sealed class SdkGuide(string page, string runtime, Dictionary<string, s
             JsonElement ended = default;
             await Eventually.Until(
                 async () => !(ended = JsonElement.Parse(await TypeAsync(terminal, lines[1]))).GetProperty("needsPerson").GetBoolean(),
-                Patience,
+                MaxWait,
                 "the run to go on",
                 Cancel
             );
@@ -106,7 +106,7 @@ internal sealed class SdkGuide(string page, string runtime, Dictionary<string, s
         try
         {
             terminal.Leave(dev);
-            await Eventually.Until(() => terminal.Output.Contains("curl ") || terminal.Output.Contains("@end"), Patience, "dev", Cancel);
+            await Eventually.Until(() => terminal.Output.Contains("curl ") || terminal.Output.Contains("@end"), MaxWait, "dev", Cancel);
             terminal.ShouldHaveNoFailure();
             return terminal;
         }

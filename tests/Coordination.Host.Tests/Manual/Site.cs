@@ -20,7 +20,7 @@ namespace Coordination.Host.Tests.Manual;
 /// </summary>
 public sealed partial class Site : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-site-");
     private readonly CancellationTokenSource stop = new();
     private readonly List<Process> others = [];
@@ -59,7 +59,7 @@ public sealed partial class Site : IAsyncLifetime
         host = Task.Run(() => Typed.RunAsync(environment, ["host", "--migrate"], cancellationToken: stop.Token), Cancel);
         await Eventually.Until(
             async () => host.IsCompleted || (await Typed.RunAsync("health", "--url", url)).ExitCode == ExitCode.Ok,
-            Patience,
+            MaxWait,
             "the host to be ready",
             Cancel
         );
@@ -201,7 +201,7 @@ public sealed partial class Site : IAsyncLifetime
     private Task KnownAsync(string agentType) =>
         Eventually.Until(
             async () => (await Agents<RunClient>().GetAgentTypesAsync(Cancel)).Contains(agentType),
-            Patience,
+            MaxWait,
             $"agent type {agentType} to be known",
             Cancel
         );
@@ -221,7 +221,7 @@ public sealed partial class Site : IAsyncLifetime
                 return key.Length > 0
                     && (await Typed.RunAsync(environment, ["runs", "show", $"{run}", "--json"])).Out.Contains("\"effect:");
             },
-            Patience,
+            MaxWait,
             "the question about a mail",
             Cancel
         );
@@ -252,7 +252,7 @@ public sealed partial class Site : IAsyncLifetime
         Task BecomesAsync(string status) =>
             Eventually.Until(
                 async () => (await ballots.GetAsync(opened, Cancel))?.Status == status,
-                Patience,
+                MaxWait,
                 $"ballot {opened} to be {status}",
                 Cancel
             );

@@ -11,7 +11,7 @@ namespace Coordination.Host.Tests.Manual;
 public sealed class The_Python_agent : IAsyncLifetime
 {
     private const string Queue = "agent-writer";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private IConnection connection = null!;
     private IChannel channel = null!;
     private Process agent = null!;
@@ -43,7 +43,7 @@ public sealed class The_Python_agent : IAsyncLifetime
             }
         )!;
         await NextAsync("coordination-registry");
-        await Eventually.Until(async () => await channel.ConsumerCountAsync(Queue, Cancel) == 1, Patience, "the agent to consume", Cancel);
+        await Eventually.Until(async () => await channel.ConsumerCountAsync(Queue, Cancel) == 1, MaxWait, "the agent to consume", Cancel);
     }
 
     public async ValueTask DisposeAsync()
@@ -68,7 +68,7 @@ public sealed class The_Python_agent : IAsyncLifetime
     {
         await channel.QueueDeleteAsync(Queue, cancellationToken: Cancel);
 
-        await agent.WaitForExitAsync(Cancel).WaitAsync(Patience, Cancel);
+        await agent.WaitForExitAsync(Cancel).WaitAsync(MaxWait, Cancel);
         agent.ExitCode.ShouldBe(1);
         (await agent.StandardError.ReadToEndAsync(Cancel)).ShouldContain(Queue);
     }
@@ -91,7 +91,7 @@ public sealed class The_Python_agent : IAsyncLifetime
         BasicGetResult? message = null;
         await Eventually.Until(
             async () => (message = await channel.BasicGetAsync(queue, autoAck: true, Cancel)) is not null,
-            Patience,
+            MaxWait,
             $"a message in {queue}",
             Cancel
         );

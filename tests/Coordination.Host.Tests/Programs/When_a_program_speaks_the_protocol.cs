@@ -55,7 +55,7 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
     public async Task A_time_limit_ends_the_wait_inside_it()
     {
         var run = await SubmitAsync(
-            """{"op":"timeout","name":"patience","ms":60000}""",
+            """{"op":"timeout","name":"maxWait","ms":60000}""",
             """{"op":"ask","name":"more","text":"More?","schema":{"type":"boolean"}}"""
         );
         await host.AdvanceAsync(TimeSpan.FromMinutes(2), Token);

@@ -13,7 +13,7 @@ namespace Coordination.Host.Tests.Restore;
 /// <summary>Each order reserves, then pays. The backup is made between the two steps.</summary>
 public abstract class When_a_backup_is_restored : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(40);
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-restore-");
     private readonly ConcurrentQueue<string> bank = new();
     private IHost? host;
@@ -102,12 +102,12 @@ public abstract class When_a_backup_is_restored : IAsyncLifetime
         await EndsAsync(cancelled, "cancelled");
         await Eventually.Until(
             async () => await NumberAsync("count(*) FROM coordination.step_claim WHERE state = 'open'") == 0,
-            Patience,
+            MaxWait,
             "idle workers",
             Cancel
         );
         bank.ShouldBe(["pay Paul", "undo reserve Hans"], ignoreOrder: true);
-        (await Runs.WaitAsync(erased, Patience, Cancel)).ErasedAt.ShouldNotBeNull();
+        (await Runs.WaitAsync(erased, MaxWait, Cancel)).ErasedAt.ShouldNotBeNull();
         var left = (await TypeAsync("restore finish - --json")).Json;
         left.GetProperty("finished").GetBoolean().ShouldBeFalse();
         left.GetProperty("otherStops")
@@ -219,7 +219,7 @@ public abstract class When_a_backup_is_restored : IAsyncLifetime
             Plan.Named("order").Step("pay", "cashier", new Order("card", "Ida")).Build(),
             cancellationToken: Cancel
         );
-        await Eventually.Until(async () => await NumberAsync("count(*) FROM coordination.step_claim") > 0, Patience, "the step", Cancel);
+        await Eventually.Until(async () => await NumberAsync("count(*) FROM coordination.step_claim") > 0, MaxWait, "the step", Cancel);
         await StopAsync();
         var backup = await CopyAsync();
         await StartAsync(defaults: "0.6");
@@ -272,7 +272,7 @@ public abstract class When_a_backup_is_restored : IAsyncLifetime
             + $"AND lower(CAST(run_id AS text)) = '{id}'";
         await Eventually.Until(
             async () => bank.Contains($"pay {customer}") || await NumberAsync(begun) > 0,
-            Patience,
+            MaxWait,
             "the payment's step",
             Cancel
         );
@@ -291,7 +291,7 @@ public abstract class When_a_backup_is_restored : IAsyncLifetime
             .Services.GetRequiredService<BudgetClient>()
             .SetAsync(BudgetScope.Agent("clerk"), BudgetPeriod.Day, "ana", usd, cancellationToken: Cancel);
 
-    private async Task EndsAsync(Guid run, string status) => (await Runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe(status);
+    private async Task EndsAsync(Guid run, string status) => (await Runs.WaitAsync(run, MaxWait, Cancel)).Status.ShouldBe(status);
 
     private async Task<Typed> TypeAsync(string line, int exitCode = ExitCode.Ok)
     {

@@ -13,30 +13,30 @@ public sealed class When_a_claims_team_uses_Python : IAsyncLifetime
 {
     private static readonly string Program = Path.Combine(ManualBlock.Root, "samples/Claims/documents");
 
-    private readonly Street street = new();
+    private readonly TeamInstallation installation = new();
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-documents-");
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
     {
-        await street.InstallAsync();
-        await street.AddAsync("portal");
-        await street.AddAsync("documents", "--agents", "reader");
-        await street.StartHostAsync(_ => { });
+        await installation.InstallAsync();
+        await installation.AddAsync("portal");
+        await installation.AddAsync("documents", "--agents", "reader");
+        await installation.StartHostAsync(_ => { });
     }
 
     public async ValueTask DisposeAsync()
     {
-        await street.DisposeAsync();
+        await installation.DisposeAsync();
         folder.Delete(recursive: true);
     }
 
     [Fact]
     public async Task A_dotnet_caller_gets_its_output_and_the_registry_lists_no_schema_change()
     {
-        var portal = (await street.StartAsync("portal", _ => { })).Services.GetRequiredService<RunClient>();
-        var earlier = await street.StartAsync("documents", services => services.AddAgent<FirstReader>(Sample.Reader));
+        var portal = (await installation.StartAsync("portal", _ => { })).Services.GetRequiredService<RunClient>();
+        var earlier = await installation.StartAsync("documents", services => services.AddAgent<FirstReader>(Sample.Reader));
         await UntilAnnouncedAsync(processes: 1);
         await earlier.StopAsync(Cancel);
         await ShouldExportTheSampleFileAsync("--assembly", typeof(Sample).Assembly.Location);
@@ -45,19 +45,19 @@ public sealed class When_a_claims_team_uses_Python : IAsyncLifetime
         await UntilAnnouncedAsync(processes: 2);
         var run = await portal.SubmitAsync(Sample.Reader, new Document("A handwritten bill: $1,200.50 and $3"), cancellationToken: Cancel);
 
-        (await portal.WaitAsync(run, Street.Patience, Cancel)).Value.ShouldBe(new Facts(120_350, Doubtful: true), gateway.Output);
+        (await portal.WaitAsync(run, TeamInstallation.MaxWait, Cancel)).Value.ShouldBe(new Facts(120_350, Doubtful: true), gateway.Output);
         (await TypeAsync("list", "--changed", "--json")).Json.GetArrayLength().ShouldBe(0);
         await ShouldExportTheSampleFileAsync();
     }
 
     private async Task UntilAnnouncedAsync(int processes)
     {
-        await using var database = Npgsql.NpgsqlDataSource.Create(street.Owner);
+        await using var database = Npgsql.NpgsqlDataSource.Create(installation.Owner);
         await Eventually.Until(
             async () =>
                 (await database.ReadAsync("SELECT instance FROM coordination.agent_instance WHERE agent_type = 'reader'")).Count
                 == processes,
-            Street.Patience,
+            TeamInstallation.MaxWait,
             $"reader {processes} to be announced",
             Cancel
         );
@@ -71,11 +71,11 @@ public sealed class When_a_claims_team_uses_Python : IAsyncLifetime
         static string Read(string place) => File.ReadAllText(Path.Combine(place, "reader.v1.json"));
     }
 
-    private Task<Typed> TypeAsync(params string[] words) => Typed.RunAsync(["contracts", .. words, "--database", street.Owner]);
+    private Task<Typed> TypeAsync(params string[] words) => Typed.RunAsync(["contracts", .. words, "--database", installation.Owner]);
 
     private Terminal StartGateway()
     {
-        var login = street.Logins["documents"];
+        var login = installation.Logins["documents"];
         var terminal = new Terminal(
             folder.FullName,
             new Dictionary<string, string>(StringComparer.Ordinal)

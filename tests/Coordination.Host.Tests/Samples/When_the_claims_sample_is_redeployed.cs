@@ -22,7 +22,7 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
     private const string Bookable = "A window: $820";
     private const string OverTheLimit = "A roof: $12,000";
 
-    private readonly Street street = new();
+    private readonly TeamInstallation installation = new();
     private readonly ConcurrentQueue<string> orders = new();
     private readonly Dictionary<string, Guid> claims = new(StringComparer.Ordinal);
     private NpgsqlDataSource ledger = null!;
@@ -33,11 +33,11 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        await street.InstallAsync();
-        await street.AddAsync("portal");
-        await street.AddAsync("adjusters", "--for-people");
-        await street.AddAsync("payments", "--agents", "payer,ledger");
-        await street.AddAsync(
+        await installation.InstallAsync();
+        await installation.AddAsync("portal");
+        await installation.AddAsync("adjusters", "--for-people");
+        await installation.AddAsync("payments", "--agents", "payer,ledger");
+        await installation.AddAsync(
             "assessment",
             "--agents",
             "claim,reader,chat",
@@ -46,11 +46,11 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
             "--publishes",
             "Claims.Contracts:ClaimFinished"
         );
-        await street.StartHostAsync(consensus =>
+        await installation.StartHostAsync(consensus =>
             ConsensusFile.Read(Path.Combine(ManualBlock.Root, "samples/Claims/consensus.json"), consensus).ShouldBeEmpty()
         );
-        portal = (await street.StartAsync("portal", _ => { })).Services.GetRequiredService<RunClient>();
-        adjusters = (await street.StartAsync("adjusters", _ => { })).Services.GetRequiredService<RunClient>();
+        portal = (await installation.StartAsync("portal", _ => { })).Services.GetRequiredService<RunClient>();
+        adjusters = (await installation.StartAsync("adjusters", _ => { })).Services.GetRequiredService<RunClient>();
         ledger = NpgsqlDataSource.Create(await (await TestServers.Postgres(Cancel)).NewDatabaseAsync(ct: Cancel));
         await using var db = new LedgerDb(new DbContextOptionsBuilder<LedgerDb>().UseNpgsql(ledger).Options);
         await db.Database.EnsureCreatedAsync(Cancel);
@@ -58,15 +58,15 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        await street.DisposeAsync();
+        await installation.DisposeAsync();
         await ledger.DisposeAsync();
     }
 
     [Fact]
     public async Task Each_waiting_claim_is_paid_once_or_reversed_by_the_version_that_paid()
     {
-        var payments = await street.StartAsync("payments", AddPayments);
-        var assessment = await street.StartAsync("assessment", AddAssessment);
+        var payments = await installation.StartAsync("payments", AddPayments);
+        var assessment = await installation.StartAsync("assessment", AddAssessment);
         await UntilAsync(async () => (await portal.GetAgentTypesAsync(Cancel)).Count >= 8, "the agents and voters");
         foreach (var (id, text) in new[] { ("waiting", Bookable), ("waiting-large", OverTheLimit), ("settling-large", OverTheLimit) })
             claims[id] = await portal.SubmitClaimAsync(new Claim(id, "ada", [new(text)]), Cancel);
@@ -75,7 +75,7 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
 
         // One claim is paid before the deployment, by a process without the ledger, so its booking waits.
         await payments.StopAsync(Cancel);
-        var payer = await street.StartAsync(
+        var payer = await installation.StartAsync(
             "payments",
             services => services.AddSingleton<IBank>(new Bank("v1", orders)).AddAgent<Payer>(Claims.Contracts.Agents.Payer)
         );
@@ -83,7 +83,7 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
         await UntilAsync(() => Task.FromResult(!orders.IsEmpty), "the first payout");
         await Task.WhenAll(payer.StopAsync(Cancel), assessment.StopAsync(Cancel));
 
-        await street.StartAsync(
+        await installation.StartAsync(
             "payments",
             services =>
             {
@@ -91,7 +91,7 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
                 NextClaimsRelease.AddPayerV2(services, new Bank("v2", orders));
             }
         );
-        await street.StartAsync("assessment", NextClaimsRelease.AddAssessment);
+        await installation.StartAsync("assessment", NextClaimsRelease.AddAssessment);
 
         // The answers are to the questions of the first release.
         await ApproveAsync(questions.Where(question => question.RunId != claims["settling-large"]));
@@ -129,14 +129,14 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
     [Fact]
     public async Task A_refund_that_waits_for_approval_while_the_prompt_is_edited_is_paid_once_without_a_second_question()
     {
-        await street.StartAsync("payments", AddPayments);
-        var assessment = await street.StartAsync("assessment", AddAssessment);
+        await installation.StartAsync("payments", AddPayments);
+        var assessment = await installation.StartAsync("assessment", AddAssessment);
         await UntilAsync(async () => (await portal.GetAgentTypesAsync(Cancel)).Count >= 8, "the agents and voters");
         var withdrawn = await portal.SendChatAsync("ada", "1", new("Please refund $900."), token: Cancel);
         await QuestionsAsync(1);
         var turn = await portal.SendChatAsync("ada", "2", new("No, please refund $250."), WhenBusy.Interrupt, Cancel);
-        (await portal.WaitAsync(withdrawn.RunId, Street.Patience, Cancel)).Status.ShouldBe("cancelled");
-        var question = (await adjusters.WaitForQuestionAsync(turn, Street.Patience, Cancel)).ShouldNotBeNull();
+        (await portal.WaitAsync(withdrawn.RunId, TeamInstallation.MaxWait, Cancel)).Status.ShouldBe("cancelled");
+        var question = (await adjusters.WaitForQuestionAsync(turn, TeamInstallation.MaxWait, Cancel)).ShouldNotBeNull();
         question.Assignee.ShouldBe("adjusters");
         question.Question.ShouldContain("25000");
 
@@ -144,10 +144,12 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
         report.ThrowIfUnsafe();
         report.Steps.ShouldHaveSingleItem().Outcome.ShouldBe(StepOutcome.Resumes);
         await assessment.StopAsync(Cancel);
-        await street.StartAsync("assessment", AddEditedChat);
+        await installation.StartAsync("assessment", AddEditedChat);
         await ApproveAsync([question]);
 
-        (await portal.WaitAsync(turn, Street.Patience, Cancel)).Value.Text.ShouldBe("On your question 2: Your refund is on its way.");
+        (await portal.WaitAsync(turn, TeamInstallation.MaxWait, Cancel)).Value.Text.ShouldBe(
+            "On your question 2: Your refund is on its way."
+        );
         orders.ShouldBe([$"v1 pays chat-{turn.RunId}"]);
         var silence = await Should.ThrowAsync<TimeoutException>(adjusters.WaitForQuestionAsync(turn, TimeSpan.FromMilliseconds(1), Cancel));
         silence.Message.ShouldContain("only of the runs that it has submitted");
@@ -160,7 +162,7 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
         var folder = Directory.CreateTempSubdirectory("coordination-claims-");
         try
         {
-            var export = await Typed.RunAsync("runs", "export", "--unfinished", "--to", folder.FullName, "--database", street.Owner);
+            var export = await Typed.RunAsync("runs", "export", "--unfinished", "--to", folder.FullName, "--database", installation.Owner);
             export.ExitCode.ShouldBe(0, export.All);
             return await DeploymentCheck.RunAsync(folder.FullName, build, Cancel);
         }

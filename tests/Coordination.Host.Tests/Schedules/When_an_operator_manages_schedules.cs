@@ -8,8 +8,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Host.Tests.Schedules;
 
 [Trait("needs", "servers")]
-[Collection(OnTheStreet.Name)]
-public sealed class When_an_operator_manages_schedules(Street street)
+[Collection(SharedTeamInstallation.Name)]
+public sealed class When_an_operator_manages_schedules(TeamInstallation installation)
 {
     private const string PlanJson =
         """{ "name": "fees", "steps": [{ "id": "one", "agentType": "red-work", "input": { "cents": 1, "note": "" } }] }""";
@@ -42,7 +42,7 @@ public sealed class When_an_operator_manages_schedules(Street street)
         (again.Error.Contains("is unchanged"), again.Out.Contains("the schedule is paused")).ShouldBe((true, true));
 
         var run = Guid.Parse((await DoAsync("schedules", "run", "yearly")).Out);
-        (await street.Host<RunClient>().WaitAsync(run, Street.Patience, Cancel)).Status.ShouldBe("completed");
+        (await installation.Host<RunClient>().WaitAsync(run, TeamInstallation.MaxWait, Cancel)).Status.ShouldBe("completed");
         (await DoAsync("runs", "show", $"{run}")).Out.ShouldContain("priority     low");
         (await DoAsync("schedules", "list", "--prefix", "year")).Out.ShouldContain(
             "default\tyearly\t30 2 1 7 *\tEurope/Berlin\tpaused\tcompleted\t0\t0"
@@ -55,7 +55,7 @@ public sealed class When_an_operator_manages_schedules(Street street)
             .ShouldBe(2);
         await DoAsync("schedules", "delete", "yearly");
 
-        (await TypeAsync(street.Owner, "schedules", "show", "yearly")).ExitCode.ShouldBe(ExitCode.NotFound);
+        (await TypeAsync(installation.Owner, "schedules", "show", "yearly")).ExitCode.ShouldBe(ExitCode.NotFound);
         (await DoAsync("audit", "list")).Out.ShouldContain("schedule.pause\tschedule yearly of tenant default\tdone\taudit");
     }
 
@@ -69,7 +69,7 @@ public sealed class When_an_operator_manages_schedules(Street street)
     [InlineData("submit - --start-at 9999-03-01T09:00Z", "more than 365 days ahead")]
     public async Task A_mistake_is_refused_with_its_cause(string line, string cause)
     {
-        var typed = await TypeAsync(street.Owner, line.Split(' '));
+        var typed = await TypeAsync(installation.Owner, line.Split(' '));
 
         typed.ExitCode.ShouldBe(ExitCode.Usage, typed.All);
         typed.Error.ShouldContain(cause);
@@ -78,8 +78,11 @@ public sealed class When_an_operator_manages_schedules(Street street)
     [Fact, Trait("kind", "security")]
     public async Task A_team_is_refused_schedules_but_submits_sees_and_cancels_a_run_with_a_start_time()
     {
-        var (schedules, runs) = (street.Blue.GetRequiredService<ScheduleClient>(), street.Blue.GetRequiredService<RunClient>());
-        var (plan, login) = (Plan.Named("later").Step("one", "red-work", new Street.Parcel(1)), street.Logins["blue"].Database);
+        var (schedules, runs) = (installation.Blue.GetRequiredService<ScheduleClient>(), installation.Blue.GetRequiredService<RunClient>());
+        var (plan, login) = (
+            Plan.Named("later").Step("one", "red-work", new TeamInstallation.Parcel(1)),
+            installation.Logins["blue"].Database
+        );
         (await Should.ThrowAsync<DbException>(() => AddAsync(schedules, plan))).Message.ShouldContain("belongs to a team");
         (await Should.ThrowAsync<DbException>(() => schedules.ListAsync(cancellationToken: Cancel))).Message.ShouldContain(
             "belongs to a team"
@@ -88,14 +91,19 @@ public sealed class When_an_operator_manages_schedules(Street street)
 
         var typed = await TypeAsync(login, "submit", "-", "--start-at", "2d");
         var id = Guid.Parse(typed.Out);
-        await Testing.Eventually.Until(async () => await runs.GetAsync(id, Cancel) is not null, Street.Patience, "the run", Cancel);
+        await Testing.Eventually.Until(
+            async () => await runs.GetAsync(id, Cancel) is not null,
+            TeamInstallation.MaxWait,
+            "the run",
+            Cancel
+        );
         (await DoAsync("runs", "show", $"{id}")).Out.ShouldContain("pending (start-time)");
         await runs.CancelAsync(id, "blue", cancellationToken: Cancel);
 
-        (await runs.WaitAsync(id, Street.Patience, Cancel)).Status.ShouldBe("cancelled");
-        (await runs.WaitAsync(await LaterAsync(runs, plan, TimeProvider.System.GetUtcNow()), Street.Patience, Cancel)).Status.ShouldBe(
-            "completed"
-        );
+        (await runs.WaitAsync(id, TeamInstallation.MaxWait, Cancel)).Status.ShouldBe("cancelled");
+        (
+            await runs.WaitAsync(await LaterAsync(runs, plan, TimeProvider.System.GetUtcNow()), TeamInstallation.MaxWait, Cancel)
+        ).Status.ShouldBe("completed");
     }
 
     [Theory]
@@ -103,18 +111,23 @@ public sealed class When_an_operator_manages_schedules(Street street)
     [InlineData(366, "rejected")]
     public async Task A_start_time_is_checked_and_kept_when_it_arrives_over_AMQP(int days, string status)
     {
-        var (id, runs) = (Guid.CreateVersion7(), street.Host<RunClient>());
+        var (id, runs) = (Guid.CreateVersion7(), installation.Host<RunClient>());
         var submission = new SubmitRun
         {
             RunId = id,
             Requester = "python",
-            Plan = Plan.Named("later").Step("one", "red-work", new Street.Parcel(1)),
+            Plan = Plan.Named("later").Step("one", "red-work", new TeamInstallation.Parcel(1)),
             StartAtUnixMs = TimeProvider.System.GetUtcNow().AddDays(days).ToUnixTimeMilliseconds(),
         };
 
-        await street.SendAsync("blue", Street.Message(Wire.RunsEndpoint, submission, id));
+        await installation.SendAsync("blue", TeamInstallation.Message(Wire.RunsEndpoint, submission, id));
 
-        await Testing.Eventually.Until(async () => await runs.GetAsync(id, Cancel) is not null, Street.Patience, "the verdict", Cancel);
+        await Testing.Eventually.Until(
+            async () => await runs.GetAsync(id, Cancel) is not null,
+            TeamInstallation.MaxWait,
+            "the verdict",
+            Cancel
+        );
         (await runs.GetAsync(id, Cancel))!.Status.ShouldBe(status);
     }
 
@@ -135,7 +148,7 @@ public sealed class When_an_operator_manages_schedules(Street street)
 
     private async Task<Typed> DoAsync(params string[] words)
     {
-        var typed = await TypeAsync(street.Owner, words);
+        var typed = await TypeAsync(installation.Owner, words);
         typed.ExitCode.ShouldBe(ExitCode.Ok, typed.All);
         return typed;
     }

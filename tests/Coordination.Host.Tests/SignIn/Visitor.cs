@@ -6,7 +6,7 @@ namespace Coordination.Host.Tests.SignIn;
 /// <summary>A browser as far as signing in needs one: it keeps cookies and follows from one site to the other.</summary>
 internal sealed class Visitor : IDisposable
 {
-    private const int MostRedirects = 10;
+    private const int MaxRedirects = 10;
     private readonly CookieContainer cookies = new();
     private readonly HttpClient http;
 
@@ -28,7 +28,7 @@ internal sealed class Visitor : IDisposable
     public async Task<HttpResponseMessage> OpenAsync(string address)
     {
         var answer = await GetAsync(new Uri(http.BaseAddress!, address));
-        for (var times = 0; times < MostRedirects && answer.StatusCode == HttpStatusCode.Redirect; times++)
+        for (var times = 0; times < MaxRedirects && answer.StatusCode == HttpStatusCode.Redirect; times++)
         {
             var next = new Uri(answer.RequestMessage!.RequestUri!, answer.Headers.Location!);
             answer.Dispose();

@@ -18,7 +18,7 @@ public sealed class Admission_in_a_file(AdmissionSite.InFile site) : AdmissionCo
         var run = await Runs.SubmitAsync(PlanOf("work", new(Detached: detached)), new() { Requester = "ana" }, Token);
 
         Site.Gate(run).SetResult();
-        await Site.Retried.Task.WaitAsync(Patience, Token);
+        await Site.Retried.Task.WaitAsync(MaxWait, Token);
 
         (await Runs.GetAsync(detached, Token)).ShouldBeNull();
         await CompleteAsync(blocker);
@@ -34,7 +34,7 @@ public sealed class Admission_on_servers(AdmissionSite.OnServers site) : Admissi
 [Trait("req", "BKP-02")]
 public abstract class AdmissionContract(AdmissionSite site)
 {
-    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    protected static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
 
     protected static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -86,7 +86,7 @@ public abstract class AdmissionContract(AdmissionSite site)
         accepted.ForEach(id => stopped.Gate(id).SetResult());
         await stopped.StartAsync();
         foreach (var id in accepted)
-            (await runs.WaitAsync(id, Patience, Token)).Status.ShouldBe("completed");
+            (await runs.WaitAsync(id, MaxWait, Token)).Status.ShouldBe("completed");
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public abstract class AdmissionContract(AdmissionSite site)
         await using var work = site.Get<IUnitOfWorkFactory>().Create();
         foreach (var id in ids)
             work.Send(
-                Street.Message(
+                TeamInstallation.Message(
                     Wire.RunsEndpoint,
                     new SubmitRun
                     {
@@ -112,7 +112,7 @@ public abstract class AdmissionContract(AdmissionSite site)
         RunInfo?[] runs = [];
         await Eventually.Until(
             async () => (runs = await Task.WhenAll(ids.Select(id => Runs.GetAsync(id, Token)))).All(run => run is not null),
-            Patience,
+            MaxWait,
             "all verdicts",
             Token
         );
@@ -142,7 +142,7 @@ public abstract class AdmissionContract(AdmissionSite site)
     {
         var options = new SubmitOptions { Requester = "one-a", BusinessScope = "ticket" };
         var parent = await Runs.SubmitAsync(PlanOf("single", new(HasChild: true)), options, Token);
-        await Eventually.Until(async () => await Runs.GetAsync(parent, Token) is not null, Patience, "the run", Token);
+        await Eventually.Until(async () => await Runs.GetAsync(parent, Token) is not null, MaxWait, "the run", Token);
 
         await Runs.SubmitAsync(PlanOf("single"), options, Token);
         (await TryAsync(Runs.SubmitAsync(PlanOf("work"), new() { Requester = "one-a" }, Token))).ShouldBe(AdmissionRefusal.CallerRuns);
@@ -222,14 +222,14 @@ public abstract class AdmissionContract(AdmissionSite site)
         var (key, job) = ($"redelivered-{isNew}", new AdmissionSite.Job());
         var tooLong = runs.Conversation(AdmissionSite.Work, key, plan: plan => plan.Within(TimeSpan.FromDays(20)));
         var first = await tooLong.SendAsync(job, "m1", cancellationToken: Token);
-        (await runs.WaitAsync(first.RunId, Patience, Token)).Status.ShouldBe("rejected");
+        (await runs.WaitAsync(first.RunId, MaxWait, Token)).Status.ShouldBe("rejected");
         var conversation = runs.Conversation(AdmissionSite.Work, key);
 
         var second = await conversation.SendAsync(job, "m1", cancellationToken: Token);
         site.Gate(second.RunId).SetResult();
 
         second.RunId.ShouldBe(first.RunId);
-        (await runs.WaitAsync(second.RunId, Patience, Token)).Status.ShouldBe(isNew ? "completed" : "rejected");
+        (await runs.WaitAsync(second.RunId, MaxWait, Token)).Status.ShouldBe(isNew ? "completed" : "rejected");
         (await conversation.GetTurnsAsync(cancellationToken: Token))
             .Select(turn => turn.Status)
             .ShouldBe(isNew ? [TurnStatus.Rejected, TurnStatus.Completed] : [TurnStatus.Rejected]);
@@ -244,7 +244,7 @@ public abstract class AdmissionContract(AdmissionSite site)
         await schedules.PutAsync("nightly", PlanOf("single"), new() { Cron = "0 3 * * *" }, Token);
 
         var occurrence = await schedules.RunNowAsync("nightly", cancellationToken: Token);
-        await Eventually.Until(async () => await Runs.GetAsync(occurrence, Token) is not null, Patience, "the occurrence", Token);
+        await Eventually.Until(async () => await Runs.GetAsync(occurrence, Token) is not null, MaxWait, "the occurrence", Token);
         await schedules.DeleteAsync("nightly", cancellationToken: Token);
 
         await CompleteAsync(blocker, occurrence);
@@ -257,9 +257,9 @@ public abstract class AdmissionContract(AdmissionSite site)
         var tooLong = Enumerable
             .Range(0, 101)
             .Aggregate(Plan.Named("long"), (plan, i) => plan.Step($"s{i}", "work", new AdmissionSite.Job()));
-        (await Runs.WaitAsync(await Runs.SubmitAsync(tooLong, options, Token), Patience, Token)).Status.ShouldBe("rejected");
+        (await Runs.WaitAsync(await Runs.SubmitAsync(tooLong, options, Token), MaxWait, Token)).Status.ShouldBe("rejected");
         var run = await Runs.SubmitAsync(PlanOf("work"), options, Token);
-        await Eventually.Until(async () => await Runs.GetAsync(run, Token) is not null, Patience, "the run", Token);
+        await Eventually.Until(async () => await Runs.GetAsync(run, Token) is not null, MaxWait, "the run", Token);
 
         await units.ExecuteAsync($"UPDATE coordination.admission_slot SET at = {TimeSpan.FromHours(-2):fromNow}", Token);
         await site.Get<RunRetention>().SweepAsync(Token);
@@ -290,6 +290,6 @@ public abstract class AdmissionContract(AdmissionSite site)
         foreach (var run in runs)
             site.Gate(run).TrySetResult();
         foreach (var run in runs)
-            (await Runs.WaitAsync(run, Patience, Token)).Status.ShouldBe("completed");
+            (await Runs.WaitAsync(run, MaxWait, Token)).Status.ShouldBe("completed");
     }
 }

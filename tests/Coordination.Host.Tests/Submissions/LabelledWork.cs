@@ -12,7 +12,7 @@ namespace Coordination.Host.Tests.Submissions;
 /// <summary>An embedded application without a monitor. Its one agent does what its input says.</summary>
 public sealed class LabelledWork : IAsyncLifetime
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private static readonly AgentContract<Job, Job> Contract = new("clerk");
     private static readonly string[] Voters = ["a", "b", "c"];
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-labels-");
@@ -50,7 +50,7 @@ public sealed class LabelledWork : IAsyncLifetime
 
     internal Task<Typed> TypeAsync(params string[] words) => Typed.RunAsync([.. words, "--database", Database]);
 
-    public Task<RunInfo> EndAsync(Guid run) => Runs.WaitAsync(run, Patience, Cancel);
+    public Task<RunInfo> EndAsync(Guid run) => Runs.WaitAsync(run, MaxWait, Cancel);
 
     public async Task<Guid[]> FindAsync(string query)
     {
@@ -67,7 +67,7 @@ public sealed class LabelledWork : IAsyncLifetime
     public Task UntilLabelledAsync(Guid run, int labels) =>
         Eventually.Until(
             async () => (await ReadAsync($"SELECT label FROM run_label WHERE lower(run_id) = '{run}'")).Count == labels,
-            Patience,
+            MaxWait,
             $"{labels} labels",
             Cancel
         );

@@ -8,27 +8,32 @@ using Npgsql;
 
 namespace Coordination.Host.Tests.Submissions;
 
-[Trait("needs", "servers"), Trait("req", "BKP-02"), Collection(OnTheStreet.Name)]
-public sealed class When_a_team_meets_an_admission_limit(Street street)
+[Trait("needs", "servers"), Trait("req", "BKP-02"), Collection(SharedTeamInstallation.Name)]
+public sealed class When_a_team_meets_an_admission_limit(TeamInstallation installation)
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Its_client_is_refused_and_the_host_rejects_what_bypasses_the_client()
     {
-        var (team, login) = (street.NameOf("shop"), street.Logins["shop"]);
-        var plan = Plan.Named("limited").Step("one", "blue-work", new Street.Parcel(1));
+        var (team, login) = (installation.NameOf("shop"), installation.Logins["shop"]);
+        var plan = Plan.Named("limited").Step("one", "blue-work", new TeamInstallation.Parcel(1));
         var (first, forged, bare) = (Guid.CreateVersion7(), Guid.CreateVersion7(), Guid.CreateVersion7());
         (await TypeAsync(login.Database, "set", "team", team, "--runs", "9")).ExitCode.ShouldBe(ExitCode.Failed);
-        (await TypeAsync(street.Owner, "set", "team", team, "--runs", "1")).Out.ShouldContain("is 1 unfinished run(s)");
+        (await TypeAsync(installation.Owner, "set", "team", team, "--runs", "1")).Out.ShouldContain("is 1 unfinished run(s)");
         try
         {
-            await street.Shop.SubmitAsync(plan, new() { RunId = first }, Token);
+            await installation.Shop.SubmitAsync(plan, new() { RunId = first }, Token);
             var refusal = await Should.ThrowAsync<AdmissionException>(
-                street.Shop.SubmitAsync(plan, new() { Requester = "another" }, Token)
+                installation.Shop.SubmitAsync(plan, new() { Requester = "another" }, Token)
             );
             refusal.Cause.ShouldBe(AdmissionRefusal.TeamRuns);
-            await Eventually.Until(async () => await street.Shop.GetAsync(first, Token) is not null, Street.Patience, "the run", Token);
+            await Eventually.Until(
+                async () => await installation.Shop.GetAsync(first, Token) is not null,
+                TeamInstallation.MaxWait,
+                "the run",
+                Token
+            );
 
             // The team sends one submission to the broker with a slot that it has taken without a limit, and one without a slot.
             await using var own = NpgsqlDataSource.Create(login.Database);
@@ -43,26 +48,31 @@ public sealed class When_a_team_meets_an_admission_limit(Street street)
                 Plan = plan,
                 Requester = "x",
             };
-            await street.SendAsync("shop", Street.Message(Wire.RunsEndpoint, submission, forged));
-            await street.SendAsync("shop", Street.Message(Wire.RunsEndpoint, submission with { RunId = bare }, bare));
+            await installation.SendAsync("shop", TeamInstallation.Message(Wire.RunsEndpoint, submission, forged));
+            await installation.SendAsync("shop", TeamInstallation.Message(Wire.RunsEndpoint, submission with { RunId = bare }, bare));
 
-            (await street.Shop.WaitAsync(bare, Street.Patience, Token)).Reason.ShouldBe(ReasonCode.QueueFull);
-            await Eventually.Until(async () => await street.Shop.GetAsync(forged, Token) is not null, Street.Patience, "the run", Token);
-            (await Typed.RunAsync("runs", "show", $"{forged}", "--database", street.Owner, "--json")).Out.ShouldContain(
+            (await installation.Shop.WaitAsync(bare, TeamInstallation.MaxWait, Token)).Reason.ShouldBe(ReasonCode.QueueFull);
+            await Eventually.Until(
+                async () => await installation.Shop.GetAsync(forged, Token) is not null,
+                TeamInstallation.MaxWait,
+                "the run",
+                Token
+            );
+            (await Typed.RunAsync("runs", "show", $"{forged}", "--database", installation.Owner, "--json")).Out.ShouldContain(
                 "room under the admission limit"
             );
-            (await TypeAsync(street.Owner, "list")).Out.ShouldContain($"team:{team}\t1\t\t2");
-            street.Open(first);
-            street.Open(forged);
-            (await street.Shop.WaitAsync(first, Street.Patience, Token)).Status.ShouldBe("completed");
-            (await street.Shop.WaitAsync(forged, Street.Patience, Token)).Status.ShouldBe("completed");
-            street.Open(bare);
-            await street.Shop.SubmitAsync(plan, new() { RunId = bare }, Token);
-            (await street.Shop.WaitAsync(bare, Street.Patience, Token)).Status.ShouldBe("completed");
+            (await TypeAsync(installation.Owner, "list")).Out.ShouldContain($"team:{team}\t1\t\t2");
+            installation.Open(first);
+            installation.Open(forged);
+            (await installation.Shop.WaitAsync(first, TeamInstallation.MaxWait, Token)).Status.ShouldBe("completed");
+            (await installation.Shop.WaitAsync(forged, TeamInstallation.MaxWait, Token)).Status.ShouldBe("completed");
+            installation.Open(bare);
+            await installation.Shop.SubmitAsync(plan, new() { RunId = bare }, Token);
+            (await installation.Shop.WaitAsync(bare, TeamInstallation.MaxWait, Token)).Status.ShouldBe("completed");
         }
         finally
         {
-            await TypeAsync(street.Owner, "remove", "team", team);
+            await TypeAsync(installation.Owner, "remove", "team", team);
         }
     }
 
@@ -75,7 +85,7 @@ public sealed class When_a_team_meets_an_admission_limit(Street street)
     [InlineData("remove agent a", ExitCode.NotFound, "There is no limit agent:a")]
     public async Task A_mistyped_command_says_what_is_wrong(string line, int exitCode, string text)
     {
-        var typed = await TypeAsync(street.Owner, line.Split(' '));
+        var typed = await TypeAsync(installation.Owner, line.Split(' '));
 
         typed.ExitCode.ShouldBe(exitCode);
         typed.Error.ShouldContain(text);

@@ -121,7 +121,7 @@ internal sealed record Installation(string Superuser, string Owner, Uri Broker, 
 internal sealed record TeamLogin(Installation At, string Name, string BrokerPassword, string DatabasePassword)
 {
     public Task<IConnection> ConnectAsync() =>
-        Street.ConnectAsync(new UriBuilder(At.Broker) { UserName = Name, Password = BrokerPassword }.Uri);
+        TeamInstallation.ConnectAsync(new UriBuilder(At.Broker) { UserName = Name, Password = BrokerPassword }.Uri);
 
     public async Task<NpgsqlConnection> OpenAsync()
     {

@@ -218,7 +218,7 @@ public sealed class When_a_team_loses_rights(TwoInstallations servers)
         await channel.ExchangeBindAsync(kept, moved, "");
         await channel.QueueBindAsync(moved, kept, "");
 
-        await using var administrator = await Street.ConnectAsync(Staging.Broker);
+        await using var administrator = await TeamInstallation.ConnectAsync(Staging.Broker);
         await using var audit = await administrator.CreateChannelAsync();
         await audit.QueueDeclareAsync($"audit-{team}", durable: true, exclusive: false, autoDelete: false);
         await audit.QueueBindAsync($"audit-{team}", kept, "");
@@ -234,7 +234,7 @@ public sealed class When_a_team_loses_rights(TwoInstallations servers)
         bindings.ShouldBe([$"agent-{Kept} > agent-{Kept}", $"agent-{Kept} > audit-{team}"], ignoreOrder: true);
 
         // The broker refuses a declaration whose arguments differ from the existing ones.
-        await using var administrator = await Street.ConnectAsync(Staging.Broker);
+        await using var administrator = await TeamInstallation.ConnectAsync(Staging.Broker);
         await using var channel = await administrator.CreateChannelAsync();
         await DeclareAsync(channel, $"agent-{Moved}");
     }

@@ -5,8 +5,8 @@ using Coordination.Workers;
 namespace Coordination.Host.Tests.Votes;
 
 [Trait("needs", "servers")]
-[Collection(OnTheStreet.Name)]
-public sealed class When_a_team_awaits_a_vote(Street street)
+[Collection(SharedTeamInstallation.Name)]
+public sealed class When_a_team_awaits_a_vote(TeamInstallation installation)
 {
     private enum Remedy
     {
@@ -16,8 +16,8 @@ public sealed class When_a_team_awaits_a_vote(Street street)
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    /// <summary>The code of the street's agents for the note <c>vote</c>.</summary>
-    internal static async Task<string> VoteAsync(Street.Parcel parcel, AgentContext context, CancellationToken cancellationToken)
+    /// <summary>The code of the installation's agents for the note <c>vote</c>.</summary>
+    internal static async Task<string> VoteAsync(TeamInstallation.Parcel parcel, AgentContext context, CancellationToken cancellationToken)
     {
         var vote = await context.VoteAsync<Remedy>("own", "refund", "Pay it back?", parcel, cancellationToken);
         try
@@ -34,9 +34,13 @@ public sealed class When_a_team_awaits_a_vote(Street street)
     [Fact]
     public async Task It_reads_the_choice_but_cannot_vote_as_the_agent_of_another_team()
     {
-        var run = await street.Shop.SubmitAsync(Plan.Named("vote").Step("one", "red-work", new Street.Parcel(5, "vote")), null, Cancel);
+        var run = await installation.Shop.SubmitAsync(
+            Plan.Named("vote").Step("one", "red-work", new TeamInstallation.Parcel(5, "vote")),
+            null,
+            Cancel
+        );
 
-        var end = await street.Shop.WaitAsync(run, Street.Patience, Cancel);
+        var end = await installation.Shop.WaitAsync(run, TeamInstallation.MaxWait, Cancel);
 
         end.Status.ShouldBe("completed", end.Detail);
         end.Outputs["one"].GetProperty("note").GetString().ShouldBe($"refund rejected {ReasonCode.AdmissionDenied}");

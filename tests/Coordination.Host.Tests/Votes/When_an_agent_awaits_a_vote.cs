@@ -17,7 +17,7 @@ namespace Coordination.Host.Tests.Votes;
 public sealed class When_an_agent_awaits_a_vote(When_an_agent_awaits_a_vote.Insurer site)
     : IClassFixture<When_an_agent_awaits_a_vote.Insurer>
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     public enum Verdict
     {
@@ -38,7 +38,7 @@ public sealed class When_an_agent_awaits_a_vote(When_an_agent_awaits_a_vote.Insu
     {
         var run = await site.SubmitAsync(BothAsync);
 
-        var end = await site.Runs.WaitAsync(run, Patience, Cancel);
+        var end = await site.Runs.WaitAsync(run, MaxWait, Cancel);
 
         Text(end).ShouldBe("Pay DECIDED, Deny DECIDED");
         end.Cost.Total.Calls.ShouldBeGreaterThanOrEqualTo(4);
@@ -67,7 +67,7 @@ public sealed class When_an_agent_awaits_a_vote(When_an_agent_awaits_a_vote.Insu
 
         await site.Ballots.AnswerAsync(ballot.BallotId, answer, "ada", cancellationToken: Cancel);
 
-        Text(await site.Runs.WaitAsync(run, Patience, Cancel)).ShouldBe($"{answer} SPLIT {ballot.BallotId}");
+        Text(await site.Runs.WaitAsync(run, MaxWait, Cancel)).ShouldBe($"{answer} SPLIT {ballot.BallotId}");
     }
 
     [Fact]
@@ -79,8 +79,8 @@ public sealed class When_an_agent_awaits_a_vote(When_an_agent_awaits_a_vote.Insu
 
         await site.Runs.CancelAsync(run, "ada", cancellationToken: Cancel);
 
-        (await site.Runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe("cancelled");
-        (await site.Ballots.WaitAsync(ballot.BallotId, Patience, Cancel)).Option.ShouldBeNull();
+        (await site.Runs.WaitAsync(run, MaxWait, Cancel)).Status.ShouldBe("cancelled");
+        (await site.Ballots.WaitAsync(ballot.BallotId, MaxWait, Cancel)).Option.ShouldBeNull();
     }
 
     [Theory]
@@ -90,7 +90,7 @@ public sealed class When_an_agent_awaits_a_vote(When_an_agent_awaits_a_vote.Insu
     {
         var run = await site.SubmitAsync(async context => $"{await context.VoteAsync<Verdict>("vote", policy, "Pay?", null, Cancel)}");
 
-        (await site.Runs.WaitAsync(run, Patience, Cancel)).Detail.ShouldNotBeNull().ShouldMatch(cause);
+        (await site.Runs.WaitAsync(run, MaxWait, Cancel)).Detail.ShouldNotBeNull().ShouldMatch(cause);
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class When_an_agent_awaits_a_vote(When_an_agent_awaits_a_vote.Insu
             refusal.Message.ShouldContain("is reserved");
         }
 
-        var withoutCaller = await site.Runs.WaitAsync(await site.Runs.SubmitAsync(vote, null, Cancel), Patience, Cancel);
+        var withoutCaller = await site.Runs.WaitAsync(await site.Runs.SubmitAsync(vote, null, Cancel), MaxWait, Cancel);
         (withoutCaller.Status, withoutCaller.Reason).ShouldBe(("rejected", ReasonCode.AdmissionDenied));
     }
 
@@ -174,7 +174,7 @@ public sealed class When_an_agent_awaits_a_vote(When_an_agent_awaits_a_vote.Insu
                     )
                 )
                     is not null,
-            Patience,
+            MaxWait,
             "the ballot to reach people",
             Cancel
         );

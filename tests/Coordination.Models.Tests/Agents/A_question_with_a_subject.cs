@@ -101,7 +101,7 @@ public sealed class A_question_with_a_subject
         IReadOnlyList<OpenQuestion> open = [];
         await Eventually.Until(
             async () => (open = await host.Runs.GetTreeQuestionsAsync(root, Token)).Count > 0,
-            Embedded.Patience,
+            Embedded.MaxWait,
             "a question"
         );
 
@@ -129,7 +129,7 @@ public sealed class A_question_with_a_subject
             )
         );
 
-        (await host.Runs.WaitAsync(new RunHandle<Done>(run), Embedded.Patience, Token)).Value.Text.ShouldBe("no");
+        (await host.Runs.WaitAsync(new RunHandle<Done>(run), Embedded.MaxWait, Token)).Value.Text.ShouldBe("no");
     }
 
     [Fact]

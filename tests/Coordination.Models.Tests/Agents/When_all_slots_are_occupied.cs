@@ -30,7 +30,7 @@ public sealed class When_all_slots_are_occupied
                     })
                 )
         );
-        await Eventually.Until(() => Hints().Any(), Embedded.Patience, "the hint", TestContext.Current.CancellationToken);
+        await Eventually.Until(() => Hints().Any(), Embedded.MaxWait, "the hint", TestContext.Current.CancellationToken);
         answered.SetResult("done");
         await Task.WhenAll(runs.Select(worker.OutputAsync));
 

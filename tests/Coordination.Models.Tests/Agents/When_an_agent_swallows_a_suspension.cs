@@ -331,7 +331,7 @@ public sealed class When_an_agent_swallows_a_suspension
 
         for (var call = 1; call <= 3; call++)
         {
-            await Eventually.Until(() => Volatile.Read(ref calls) == call, Embedded.Patience, $"call {call}");
+            await Eventually.Until(() => Volatile.Read(ref calls) == call, Embedded.MaxWait, $"call {call}");
             await embedded.RestartAsync();
         }
 
@@ -359,7 +359,7 @@ public sealed class When_an_agent_swallows_a_suspension
 
         for (var call = 1; call <= 3; call++)
         {
-            await Eventually.Until(() => Volatile.Read(ref calls) == call, Embedded.Patience, $"call {call}");
+            await Eventually.Until(() => Volatile.Read(ref calls) == call, Embedded.MaxWait, $"call {call}");
             await embedded.RestartAsync();
         }
 

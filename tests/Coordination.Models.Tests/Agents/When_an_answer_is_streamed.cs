@@ -244,7 +244,7 @@ public sealed class When_an_answer_is_streamed
                 await stop.CancelAsync();
         });
 
-        await closed.Task.WaitAsync(Embedded.Patience, Token);
+        await closed.Task.WaitAsync(Embedded.MaxWait, Token);
         context.IsSuspended.ShouldBeFalse();
     }
 

@@ -57,7 +57,7 @@ public sealed class When_an_output_member_is_renamed
         );
         var run = await host.Runs.SubmitAsync(Checker, Renamed);
 
-        var typed = await host.Runs.WaitAsync(run, Embedded.Patience);
+        var typed = await host.Runs.WaitAsync(run, Embedded.MaxWait);
         var untyped = (await host.Runs.GetAsync(run))!;
         untyped.IsDegraded.ShouldBeFalse();
         untyped.Output<Verdict>("echo");
@@ -74,7 +74,7 @@ public sealed class When_an_output_member_is_renamed
         var caller = await host.SubmitAsync(async context =>
         {
             await context.CallAsync("check", Checker, Renamed, Token);
-            return $"{(await host.Runs.WaitAsync(run, Embedded.Patience)).Run.Missing.Count}";
+            return $"{(await host.Runs.WaitAsync(run, Embedded.MaxWait)).Run.Missing.Count}";
         });
         (await host.OutputAsync(caller)).ShouldBe("0");
         (await host.JournalAsync(caller, "tool")).Count(tool => tool == "warning").ShouldBe(2);
@@ -87,7 +87,7 @@ public sealed class When_an_output_member_is_renamed
         var chat = host.Runs.Conversation(Checker, "ada");
         var turn = await chat.SendAsync(Renamed, "1");
 
-        var refusal = await Should.ThrowAsync<InvalidOperationException>(host.Runs.WaitAsync(turn, Embedded.Patience));
+        var refusal = await Should.ThrowAsync<InvalidOperationException>(host.Runs.WaitAsync(turn, Embedded.MaxWait));
 
         refusal.Message.ShouldContain("'isFraud'");
         await Should.ThrowAsync<InvalidOperationException>(chat.GetTurnsAsync());

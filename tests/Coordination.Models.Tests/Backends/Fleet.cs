@@ -45,7 +45,7 @@ internal static class Fleet
     public static Task UntilAsync(this Embedded worker, string backend, string state) =>
         Eventually.Until(
             async () => (await worker.BackendsAsync()).Any(one => one.Name == backend && one.State == state),
-            Embedded.Patience,
+            Embedded.MaxWait,
             $"backend {backend} to be {state}"
         );
 

@@ -79,7 +79,7 @@ public sealed class When_a_backend_has_limits
                 }
             )
         );
-        await entered.Task.WaitAsync(Embedded.Patience, TestContext.Current.CancellationToken);
+        await entered.Task.WaitAsync(Embedded.MaxWait, TestContext.Current.CancellationToken);
         var job = worker.Define(context => Shop.SwallowAsync(() => context.Read(Lookup, null, _ => Task.FromResult("read")), "swallowed"));
         var run = await worker.Runs.SubmitAsync(
             Plan.Named("test").Step("step", "agent", job, timeout: TimeSpan.FromSeconds(4)),
@@ -132,15 +132,15 @@ public sealed class When_a_backend_has_limits
             });
         List<Guid> runs = [await SubmitAsync(), await SubmitAsync(), await SubmitAsync()];
         var slots = worker.Get<AgentRegistration>().Slots;
-        await Eventually.Until(() => Task.FromResult(slots.Free == 0), Embedded.Patience, "the free slots to be withheld");
+        await Eventually.Until(() => Task.FromResult(slots.Free == 0), Embedded.MaxWait, "the free slots to be withheld");
 
         runs.AddRange([await SubmitAsync(), await SubmitAsync(), await SubmitAsync()]);
-        await Eventually.Until(() => Task.FromResult(slots.AreBehind), Embedded.Patience, "a step to be stored");
+        await Eventually.Until(() => Task.FromResult(slots.AreBehind), Embedded.MaxWait, "a step to be stored");
         started.ShouldBeLessThanOrEqualTo(3);
 
         free.SetResult("read");
         await Task.WhenAll(runs.Select(worker.OutputAsync));
-        await Eventually.Until(() => Task.FromResult(slots.Free == slots.Count), Embedded.Patience, "all slots to be free again");
+        await Eventually.Until(() => Task.FromResult(slots.Free == slots.Count), Embedded.MaxWait, "all slots to be free again");
     }
 
     [Fact, Trait("req", "UPS-12")]
@@ -184,7 +184,7 @@ public sealed class When_a_backend_has_limits
                 async () =>
                     (await worker.BackendsAsync())[0].Versions.GetValueOrDefault("gpt-4.1") is { } seen
                     && (seen.Name, seen.Previous) == (version, previous),
-                Embedded.Patience,
+                Embedded.MaxWait,
                 $"version {version}"
             );
     }

@@ -91,8 +91,8 @@ public sealed class When_a_breaker_opens
         provider.Requests.Count.ShouldBe(6);
 
         answer = "right";
-        await Eventually.Until(async () => await worker.AnswerOfAsync(chain) == "right", Embedded.Patience, "a first probe");
-        await Eventually.Until(async () => await worker.AnswerOfAsync(chain) == "right", Embedded.Patience, "a second probe");
+        await Eventually.Until(async () => await worker.AnswerOfAsync(chain) == "right", Embedded.MaxWait, "a first probe");
+        await Eventually.Until(async () => await worker.AnswerOfAsync(chain) == "right", Embedded.MaxWait, "a second probe");
         await worker.UntilAsync("main", "ok");
     }
 }

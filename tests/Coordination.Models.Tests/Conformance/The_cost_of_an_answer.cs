@@ -247,7 +247,7 @@ public sealed class The_cost_of_an_answer(Installation installation) : IClassFix
         );
         await Eventually.Until(
             async () => (await host.Units.QueryAsync(sums, _ => 1, Ct)).Count == 1,
-            Embedded.Patience,
+            Embedded.MaxWait,
             "the settled sums"
         );
     }

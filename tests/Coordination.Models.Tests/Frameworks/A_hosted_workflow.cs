@@ -93,7 +93,7 @@ public sealed class A_hosted_workflow
             await host.AnswerAsync(turn, isFirstApproved);
             await host.AnswerAsync(turn, true);
 
-            var reply = (await host.Runs.WaitAsync(turn, Embedded.Patience)).Value.Text;
+            var reply = (await host.Runs.WaitAsync(turn, Embedded.MaxWait)).Value.Text;
             reply.ShouldContain("Sent.");
             reply.Contains("A draft.").ShouldBe(builder != "handoff");
         }
@@ -208,7 +208,7 @@ public sealed class A_hosted_workflow
         var chat = host.Runs.Conversation(new AgentContract<AIAgentRequest, AIAgentReply>("flow"), "ada");
 
         foreach (var id in new[] { "first", "second" })
-            await host.Runs.WaitAsync(await chat.SendAsync(new() { Prompt = "Pay my order." }, id), Embedded.Patience);
+            await host.Runs.WaitAsync(await chat.SendAsync(new() { Prompt = "Pay my order." }, id), Embedded.MaxWait);
 
         shop.Refunds.ShouldHaveSingleItem();
         provider.Refusals.ShouldBeEmpty();

@@ -98,11 +98,11 @@ public sealed class A_response_that_a_provider_has_stored
         var chat = host.Runs.Conversation(new AgentContract<AIAgentRequest, AIAgentReply>("chat"), "ada");
 
         var first = await chat.SendAsync(new() { Prompt = "a", Session = JsonElement.Parse("""{"conversationId":"resp_gone"}""") }, "1");
-        (await host.Runs.WaitAsync(first, Embedded.Patience)).Value.Text.ShouldBe("a after 0 calls");
+        (await host.Runs.WaitAsync(first, Embedded.MaxWait)).Value.Text.ShouldBe("a after 0 calls");
         provider.ExpireResponses();
         var second = await chat.SendAsync(new() { Prompt = "b" }, "2");
 
-        (await host.Runs.WaitAsync(second, Embedded.Patience)).Value.Text.ShouldBe("a,b after 0 calls");
+        (await host.Runs.WaitAsync(second, Embedded.MaxWait)).Value.Text.ShouldBe("a,b after 0 calls");
         (await host.JournalAsync(first, "tool")).ShouldContain("warning");
         (await host.JournalAsync(second, "tool")).ShouldNotContain("warning");
     }

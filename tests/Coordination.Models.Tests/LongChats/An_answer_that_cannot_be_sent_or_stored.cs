@@ -100,7 +100,7 @@ public sealed class An_answer_that_cannot_be_sent_or_stored
         await host.AnswerAsync(step, true);
         (await host.OutputAsync(step)).ShouldBe("Paid in K\uFFFDf2rsou.");
         await host.AnswerAsync(await chat.SendAsync(new() { Prompt = "Pay." }, "1"), true);
-        var next = await host.Runs.WaitAsync(await chat.SendAsync(new() { Prompt = "Thanks." }, "2"), Embedded.Patience);
+        var next = await host.Runs.WaitAsync(await chat.SendAsync(new() { Prompt = "Thanks." }, "2"), Embedded.MaxWait);
 
         (next.Value.Text, provider.Requests[^1].AssistantTurns).ShouldBe(("Paid in K\uFFFDf2rsou.", 2));
     }

@@ -40,8 +40,8 @@ public sealed class When_a_real_server_is_killed
         });
         await (
             isStreamed
-                ? begun.Task.WaitAsync(Embedded.Patience, Token)
-                : Eventually.Until(async () => (await server.CountersAsync(Token)).OpenRequests > 0, Embedded.Patience, "the call", Token)
+                ? begun.Task.WaitAsync(Embedded.MaxWait, Token)
+                : Eventually.Until(async () => (await server.CountersAsync(Token)).OpenRequests > 0, Embedded.MaxWait, "the call", Token)
         );
         await server.RestartAsync([], Token);
         restarted.SetResult();

@@ -13,7 +13,7 @@ public sealed class Programs_on_a_killed_worker
 
     /// <summary>A program that may block its sibling branches is allowed to be held.</summary>
     private const int LeastCompleted = ProgramWorker.Programs - 2;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(120);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -52,7 +52,7 @@ public sealed class Programs_on_a_killed_worker
             {
                 await Eventually.Until(
                     async () => process.HasExited || await AdvanceAsync(runs, open),
-                    Patience,
+                    MaxWait,
                     $"progress of these programs, whose worlds are in {worker.Folder}:\n{string.Join('\n', open.AsEnumerable())}",
                     Token
                 );

@@ -266,7 +266,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
             Replay = () =>
                 new ReplaySettings
                 {
-                    Patience = TimeSpan.FromMilliseconds(
+                    MaxWait = TimeSpan.FromMilliseconds(
                         hops switch
                         {
                             Hops.Named => 2_000,

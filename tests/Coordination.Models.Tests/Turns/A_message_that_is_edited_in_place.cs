@@ -155,7 +155,7 @@ public sealed class A_message_that_is_edited_in_place
 
         var last = await chat.SendAsync(host.Define(context => Task.FromResult(context.Conversation.History[0].Text)), "3");
 
-        (await host.Runs.WaitAsync(last, Embedded.Patience)).Value.Text.ShouldBe("My card is ****.");
+        (await host.Runs.WaitAsync(last, Embedded.MaxWait)).Value.Text.ShouldBe("My card is ****.");
         (edits, model.Prompts.Count).ShouldBe((1, 3));
 
         async Task<string> SayAsync(AgentContext context, string text)

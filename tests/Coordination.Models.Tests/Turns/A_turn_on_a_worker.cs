@@ -56,9 +56,9 @@ public sealed class A_turn_on_a_worker : IDisposable
 
         var turn = await chat.SendAsync(job, "1");
         await host.AnswerAsync(turn, true);
-        var reply = await host.Runs.WaitAsync(turn, Embedded.Patience);
+        var reply = await host.Runs.WaitAsync(turn, Embedded.MaxWait);
         isDown = false;
-        var next = await host.Runs.WaitAsync(await chat.SendAsync(job, "2"), Embedded.Patience);
+        var next = await host.Runs.WaitAsync(await chat.SendAsync(job, "2"), Embedded.MaxWait);
 
         (reply.Value.Text, reply.Run.IsDegraded, next.Value.Text).ShouldBe(("ada 1 saw 3 1 True", true, "ada 2 saw 5 1 True"));
         (refunds, spare.Prompts.Count, next.Run.Cost.Own.MicroUsd).ShouldBe((1, 2, 20L));
@@ -131,7 +131,7 @@ public sealed class A_turn_on_a_worker : IDisposable
 
         for (var turn = 0; turn < 10; turn++)
         {
-            var reply = await runs.WaitAsync(await chat.SendAsync(new() { Prompt = new string('x', 1_000) }, $"{turn}"), Embedded.Patience);
+            var reply = await runs.WaitAsync(await chat.SendAsync(new() { Prompt = new string('x', 1_000) }, $"{turn}"), Embedded.MaxWait);
             (reply.Value.Text, reply.Value.Session.GetRawText()).ShouldBe(($"saw {(turn * 2) + 1}", "{}"));
         }
 

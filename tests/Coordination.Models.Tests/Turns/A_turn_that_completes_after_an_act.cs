@@ -54,9 +54,9 @@ public sealed class A_turn_that_completes_after_an_act : IDisposable
         var chat = host.Runs.Conversation(Agent, "ada");
 
         afterRefund = () => throw new HttpRequestException("Refused.", null, HttpStatusCode.BadRequest);
-        (await host.Runs.WaitAsync(await chat.SendAsync(job, "1"), Embedded.Patience)).Value.Text.ShouldBe("Try again.");
+        (await host.Runs.WaitAsync(await chat.SendAsync(job, "1"), Embedded.MaxWait)).Value.Text.ShouldBe("Try again.");
         afterRefund = () => null;
-        await host.Runs.WaitAsync(await chat.SendAsync(job, "2"), Embedded.Patience);
+        await host.Runs.WaitAsync(await chat.SendAsync(job, "2"), Embedded.MaxWait);
 
         refunds.ShouldBe(1);
         string.Join(' ', model.Prompts[^1].Select(message => message.Role)).ShouldBe("user assistant tool assistant user");
@@ -74,9 +74,9 @@ public sealed class A_turn_that_completes_after_an_act : IDisposable
 
         (instructions, mayRefund, afterRefund) = ("Ask for a photo.", false, () => null);
         await host.AnswerAsync(first, false);
-        await host.Runs.WaitAsync(first, Embedded.Patience);
+        await host.Runs.WaitAsync(first, Embedded.MaxWait);
         mayRefund = true;
-        await host.Runs.WaitAsync(await chat.SendAsync(new() { Prompt = "Refund me." }, "2"), Embedded.Patience);
+        await host.Runs.WaitAsync(await chat.SendAsync(new() { Prompt = "Refund me." }, "2"), Embedded.MaxWait);
 
         refunds.ShouldBe(1);
     }

@@ -188,7 +188,7 @@ public sealed class A_value_that_is_stored_or_sent
 
         // The key of a dictionary is content, which a message must not repeat.
         bool Names(string text) =>
-            Regex.IsMatch(text, shape.Fate == Fate.Kept ? "/item" : $"[ ']{shape.Member}[^/\\w]", RegexOptions.None, Embedded.Patience)
+            Regex.IsMatch(text, shape.Fate == Fate.Kept ? "/item" : $"[ ']{shape.Member}[^/\\w]", RegexOptions.None, Embedded.MaxWait)
             && !text.Contains("secret");
     }
 

@@ -107,7 +107,7 @@ internal sealed class Places(Embedded host, ILogger logger, bool isStrict)
                 await host.Runs.SendAsync(waiting ??= await WaitingAsync(), "unread", value, cancellationToken: Token);
                 return () =>
                     ReceivedAsync(
-                        async context => (await context.ReceiveAsync<T>("note", Embedded.Patience, Token))!.Payload,
+                        async context => (await context.ReceiveAsync<T>("note", Embedded.MaxWait, Token))!.Payload,
                         run => host.Runs.SendAsync(run, "note", value, cancellationToken: Token)
                     );
             },

@@ -28,13 +28,13 @@ public sealed class When_a_run_waits_for_a_lock(Chromium chromium)
         var wait = page.GetByTestId("lock-wait");
         await Assertions.Expect(wait).ToContainTextAsync($"Step charge waits for lock {Name}, held by run");
         await Assertions.Expect(wait.GetByRole(AriaRole.Link).Last).ToHaveAttributeAsync("href", $"/coordination/runs/{holder}");
-        await LookAsync(page, "lock-run");
+        await PollAsync(page, "lock-run");
         await tab.GoAsync("/locks");
         await page.GetByTestId("locks").WaitForAsync();
-        await LookAsync(page, "lock-list");
+        await PollAsync(page, "lock-list");
         await page.GetByTestId("locks").GetByRole(AriaRole.Link).First.ClickAsync();
         await page.GetByTestId("waiters").WaitForAsync();
-        await LookAsync(page, "lock-queue");
+        await PollAsync(page, "lock-queue");
         await page.GetByTestId("release").ClickAsync();
         await page.GetByTestId("reason").FillAsync("nobody answers");
         await Shots.TakeAsync(page, "lock-release");
@@ -50,10 +50,10 @@ public sealed class When_a_run_waits_for_a_lock(Chromium chromium)
         await page.GetByTestId("write-submit").ClickAsync();
         await Assertions.Expect(page.GetByTestId("value")).ToContainTextAsync("Value of version 2");
         await Assertions.Expect(page.GetByTestId("value")).ToContainTextAsync($"{long.MaxValue}");
-        await LookAsync(page, "lock-record");
+        await PollAsync(page, "lock-record");
     }
 
-    private static async Task LookAsync(IPage page, string name)
+    private static async Task PollAsync(IPage page, string name)
     {
         await Shots.TakeAsync(page, name);
         await page.SetViewportSizeAsync(390, 800);

@@ -9,7 +9,7 @@ namespace Coordination.Monitor.Browser.Tests.Acting;
 /// <summary>What people come for, each time from the overview: it takes no more clicks than are written here, and less than half a minute.</summary>
 public sealed class When_somebody_has_a_task(Chromium chromium, World world)
 {
-    private const double MostSeconds = 30;
+    private const double MaxSeconds = 30;
 
     [Fact, Trait("req", "OPS-01")]
     public async Task What_they_want_to_know_is_a_few_clicks_away()
@@ -271,6 +271,6 @@ public sealed class When_somebody_has_a_task(Chromium chromium, World world)
             )
         );
         hand.Clicks.ShouldBeLessThanOrEqualTo(clicks, $"clicks to {task}");
-        hand.Seconds.ShouldBeLessThan(MostSeconds, $"seconds to {task}");
+        hand.Seconds.ShouldBeLessThan(MaxSeconds, $"seconds to {task}");
     }
 }

@@ -78,7 +78,7 @@ public sealed class Chromium : IAsyncDisposable
         var patch = Path.Combine(AppContext.BaseDirectory, "Driving", "patch-driver.cjs").Replace('\\', '/');
         Environment.SetEnvironmentVariable("NODE_OPTIONS", $"--require \"{patch}\"");
         // Machines that run tests are busy; nothing is made slower by it that is right.
-        Assertions.SetDefaultExpectTimeout((float)Tab.Patience.TotalMilliseconds);
+        Assertions.SetDefaultExpectTimeout((float)Tab.MaxWait.TotalMilliseconds);
         driver = await Playwright.CreateAsync();
         var started = await driver.Chromium.LaunchAsync(
             new BrowserTypeLaunchOptions

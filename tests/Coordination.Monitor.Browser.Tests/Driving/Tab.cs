@@ -22,7 +22,7 @@ internal sealed class Tab : IAsyncDisposable
         }
         """;
 
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     // Longer than the page waits before it says that it is loading.
     private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(200);
@@ -89,7 +89,7 @@ internal sealed class Tab : IAsyncDisposable
                 TimezoneId = "Europe/Berlin",
             }
         );
-        profile.SetDefaultTimeout((float)Patience.TotalMilliseconds);
+        profile.SetDefaultTimeout((float)MaxWait.TotalMilliseconds);
         // Scripts that are put in before the page's own are not the page's: the policy holds for everything else.
         await profile.AddInitScriptAsync(
             "globalThis.__violations = []; document.addEventListener('securitypolicyviolation', event => globalThis.__violations.push(`${event.violatedDirective} ${event.blockedURI}`))"
@@ -146,7 +146,7 @@ internal sealed class Tab : IAsyncDisposable
     {
         try
         {
-            await Eventually.Until(() => Route.StartsWith(route, StringComparison.Ordinal), Patience, $"the page to come to {route}");
+            await Eventually.Until(() => Route.StartsWith(route, StringComparison.Ordinal), MaxWait, $"the page to come to {route}");
         }
         catch (TimeoutException late)
         {
@@ -168,7 +168,7 @@ internal sealed class Tab : IAsyncDisposable
                         && await Page.EvaluateAsync<bool>(StaysReady, Quiet.TotalMilliseconds)
                         && Volatile.Read(ref requests) == before;
                 },
-                Patience,
+                MaxWait,
                 $"{Route} to settle"
             );
         }

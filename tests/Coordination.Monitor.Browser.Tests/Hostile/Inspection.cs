@@ -57,7 +57,7 @@ internal static class Inspection
                     shown = await tab.Page.EvaluateAsync<string>("() => document.querySelector('main').textContent");
                     return shown.Contains(text, StringComparison.Ordinal);
                 },
-                Tab.Patience,
+                Tab.MaxWait,
                 where
             );
         }

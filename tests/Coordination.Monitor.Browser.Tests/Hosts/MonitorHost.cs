@@ -18,7 +18,7 @@ internal sealed class MonitorHost : IAsyncDisposable
 {
     public const string Resting = "/resting";
     public const string Everything = "viewer,operator,approver,admin,payload-reader";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-browser-");
     private readonly int port = FreePort.Next();
     private readonly MonitorHostOptions options;
@@ -79,7 +79,7 @@ internal sealed class MonitorHost : IAsyncDisposable
         await EmptyDatabase.PrepareAsync(Database, app.Services.GetRequiredService<SchemaMigrator>());
         await app.StartAsync();
         if (options.WithAgents)
-            await Eventually.Until(async () => (await Runs.GetAgentTypesAsync()).Count >= Fleet.Types, Patience, "the agents to say hello");
+            await Eventually.Until(async () => (await Runs.GetAgentTypesAsync()).Count >= Fleet.Types, MaxWait, "the agents to say hello");
     }
 
     /// <summary>The process ends; its database stays.</summary>
@@ -112,7 +112,7 @@ internal sealed class MonitorHost : IAsyncDisposable
     public async Task<JsonElement> UntilAsync(string path, Func<JsonElement, bool> reached)
     {
         JsonElement last = default;
-        await Eventually.Until(async () => reached(last = await GetAsync(path)), Patience, $"{path} to say so");
+        await Eventually.Until(async () => reached(last = await GetAsync(path)), MaxWait, $"{path} to say so");
         return last;
     }
 

@@ -10,7 +10,7 @@ namespace Coordination.Monitor.Browser.Tests.Hosts;
 /// <summary>Leaves work on a host, and waits until it is in the state that is wanted.</summary>
 internal static class Seed
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     public static async Task<Guid> RunAsync(this MonitorHost host, RunPlan plan, string? until = null, SubmitOptions? options = null)
     {
@@ -35,7 +35,7 @@ internal static class Seed
                     now = $"{status}: {string.Join(", ", steps)}";
                     return status == until || steps.Contains(until);
                 },
-                Patience,
+                MaxWait,
                 $"a run that is {until}"
             );
         }
@@ -79,7 +79,7 @@ internal static class Seed
             Requester = "shop",
         };
         var id = await host.Ballots.OpenAsync(change?.Invoke(request) ?? request);
-        await Eventually.Until(async () => (await host.Ballots.GetAsync(id))?.Status == until, Patience, $"a ballot that is {until}");
+        await Eventually.Until(async () => (await host.Ballots.GetAsync(id))?.Status == until, MaxWait, $"a ballot that is {until}");
         return id;
     }
 

@@ -45,7 +45,7 @@ public sealed class The_chat_of_the_claims_sample(Chromium chromium)
                 Endpoints = ChatApi.MapChat,
             }
         );
-        await Eventually.Until(async () => (await host.Runs.GetAgentTypesAsync(Cancel)).Count >= 5, Tab.Patience, "the agents", Cancel);
+        await Eventually.Until(async () => (await host.Runs.GetAgentTypesAsync(Cancel)).Count >= 5, Tab.MaxWait, "the agents", Cancel);
         await using var profile = await chromium.ProfileAsync(new());
         var page = await profile.NewPageAsync();
         await page.GotoAsync(new Uri(host.Address, "/chat/ada").ToString());
@@ -91,7 +91,7 @@ public sealed class The_chat_of_the_claims_sample(Chromium chromium)
         var other = await host
             .Runs.Conversation(Claims.Contracts.Agents.Chat, "bo")
             .SendAsync(new("A window?"), "1", cancellationToken: Cancel);
-        await host.Runs.WaitAsync(other, Tab.Patience, Cancel);
+        await host.Runs.WaitAsync(other, Tab.MaxWait, Cancel);
         var turns = await host.Runs.Conversation(Claims.Contracts.Agents.Chat, "ada").GetTurnsAsync(cancellationToken: Cancel);
         await using var tab = await Tab.OpenAsync(chromium, host);
         await tab.GoAsync($"/runs/{turns[0].RunId}");

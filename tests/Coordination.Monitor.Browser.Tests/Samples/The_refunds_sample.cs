@@ -13,7 +13,7 @@ namespace Coordination.Monitor.Browser.Tests.Samples;
 public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
 {
     private const string AgentLine = "Agent:    process ";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-refunds-");
     private readonly int port = FreePort.Next();
@@ -103,7 +103,7 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
     {
         await StartAsync();
         using var nginx = new Nginx(folder.FullName, port, apiPort);
-        await Eventually.Until(() => File.Exists(Path.Combine(folder.FullName, "nginx.pid")), Patience, "nginx");
+        await Eventually.Until(() => File.Exists(Path.Combine(folder.FullName, "nginx.pid")), MaxWait, "nginx");
         var first = await OpenAsync($"http://127.0.0.1:{nginx.Port}/");
         await first
             .GetByLabel("Photo")
@@ -115,10 +115,11 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
                     Buffer = await File.ReadAllBytesAsync(Path.Combine(ManualBlock.Root, "src/icon.png")),
                 }
             );
-        await SayAsync(first, "Order 1042 arrived broken.");
+        // Opening a tab can take longer than the reply, which the kill must interrupt.
         var second = await OpenAsync(first.Url);
         // A tab in the background may draw no frames, and a click waits for two.
         await first.BringToFrontAsync();
+        await SayAsync(first, "Order 1042 arrived broken.");
         await Expect(first.Locator(".assistant")).ToContainTextAsync("Thank you for the photo");
 
         await Button(first, "Kill the agent").ClickAsync();
@@ -213,7 +214,7 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
             ("COORDINATION_BIN", Command),
             ("COORDINATION_MODEL_CHAT_KEY", "test")
         );
-        await Eventually.Until(() => started.Output.Contains("Chat: ", StringComparison.Ordinal), Patience, "the sample to start");
+        await Eventually.Until(() => started.Output.Contains("Chat: ", StringComparison.Ordinal), MaxWait, "the sample to start");
         profile = await chromium.ProfileAsync(new());
     }
 

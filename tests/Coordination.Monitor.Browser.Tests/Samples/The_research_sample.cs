@@ -11,7 +11,7 @@ namespace Coordination.Monitor.Browser.Tests.Samples;
 /// <summary>The sample's own processes and its own page, as a user runs them.</summary>
 public sealed class The_research_sample(Chromium chromium) : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(120);
     private static readonly CancellationToken Token = CancellationToken.None;
 
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-research-");
@@ -48,7 +48,7 @@ public sealed class The_research_sample(Chromium chromium) : IAsyncDisposable
 
         worker.Kill();
         await StartAsync(asWorker);
-        await Eventually.Until(() => drafts.IsEmpty, Patience, "the next worker to repeat the call", Token);
+        await Eventually.Until(() => drafts.IsEmpty, MaxWait, "the next worker to repeat the call", Token);
         words.Release(4);
         await Expect(texts.Last).ToHaveTextAsync("Tides are regular and");
 
@@ -128,7 +128,7 @@ public sealed class The_research_sample(Chromium chromium) : IAsyncDisposable
         processes.Add(process);
         await Eventually.Until(
             () => process.HasEnded || process.Output.Contains("Application started"),
-            Patience,
+            MaxWait,
             "the sample to start",
             Token
         );

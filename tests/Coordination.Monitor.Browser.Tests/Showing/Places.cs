@@ -45,6 +45,7 @@ internal static class Places
         new("agents", _ => "/agents", "Agents", "researcher"),
         new("contracts", _ => "/contracts", "Contracts", "coder.v1"),
         new("an agent", _ => "/agents/coder", "coder", "Workers"),
+        new("admission", _ => "/admission", "Admission limits", "api-default:caller"),
         new("backends", _ => "/backends", "Models and providers", "rates of the last minute or two"),
         new("registry", _ => "/registry", "Tools and MCP servers", "researcher"),
         new("users", _ => "/registry/users?kind=agent&name=coder", "Users of", "Uses since"),

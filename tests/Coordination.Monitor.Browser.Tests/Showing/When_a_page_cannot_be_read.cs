@@ -64,7 +64,7 @@ public sealed class When_a_page_cannot_be_read(Chromium chromium, World world) :
                 await panel.GetByRole(AriaRole.Button, new() { Name = "Try again" }).ClickAsync(new() { Timeout = 1_000 });
                 return false;
             },
-            Tab.Patience,
+            Tab.MaxWait,
             $"{name} without an error"
         );
         await Assertions.Expect(tab.Page.Locator("main")).ToContainTextAsync(Places.Of(name).Shows);

@@ -129,7 +129,7 @@ public sealed class When_an_operator_relies_on_a_page(Chromium chromium, World w
     {
         await using var host = await MonitorHost.StartAsync();
         var run = await host.RunAsync(Seed.OneStep("typo", Do.Work(), "codr"));
-        await host.Runs.WaitAsync(run, Tab.Patience, TestContext.Current.CancellationToken);
+        await host.Runs.WaitAsync(run, Tab.MaxWait, TestContext.Current.CancellationToken);
         await using var tab = await Tab.OpenAsync(chromium, host);
         await tab.GoAsync($"/runs/{run}");
 

@@ -172,10 +172,10 @@ public abstract class When_people_are_kept_to_tenants
         var red = await AskingAsync(host, "red");
 
         var heard = "";
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(TimeSpan.FromSeconds(30));
+        using var maxWait = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        maxWait.CancelAfter(TimeSpan.FromSeconds(30));
         while (!heard.Contains($"{red}", StringComparison.Ordinal))
-            heard += await stream.ReadLineAsync(patience.Token);
+            heard += await stream.ReadLineAsync(maxWait.Token);
 
         heard.ShouldNotContain("blue");
     }

@@ -160,9 +160,9 @@ public abstract class When_work_is_stopped(bool postgres)
 
     private static async Task HeardAsync(StreamReader lines, string topic)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        patience.CancelAfter(TimeSpan.FromSeconds(20));
-        while (await lines.ReadLineAsync(patience.Token) != $"event: {topic}") { }
+        using var maxWait = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        maxWait.CancelAfter(TimeSpan.FromSeconds(20));
+        while (await lines.ReadLineAsync(maxWait.Token) != $"event: {topic}") { }
     }
 
     private static string? Text(JsonElement of, string member) => of.GetProperty(member).GetString();

@@ -12,7 +12,7 @@ namespace Coordination.Monitor.Tests.Backends;
 /// <summary>Backends in the API and in notifications, on both databases.</summary>
 public abstract class When_backends_are_in_use(bool postgres) : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private readonly DateTimeOffset now = TimeProvider.System.GetUtcNow();
     private Receiver receiver = null!;
     private ActingHost host = null!;
@@ -29,7 +29,7 @@ public abstract class When_backends_are_in_use(bool postgres) : IAsyncLifetime
             postgres,
             monitor =>
             {
-                (monitor.Notices.After, monitor.Notices.LookEvery) = (TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
+                (monitor.Notices.After, monitor.Notices.PollInterval) = (TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
                 monitor.Notices.Line.Add(
                     new NoticeReceiver
                     {
@@ -196,14 +196,14 @@ public abstract class When_backends_are_in_use(bool postgres) : IAsyncLifetime
             Stop
         );
 
-    private Task UntilNotifiedAsync(int count) => Eventually.Until(() => Notified.Count >= count, Patience, $"{count} notifications", Stop);
+    private Task UntilNotifiedAsync(int count) => Eventually.Until(() => Notified.Count >= count, MaxWait, $"{count} notifications", Stop);
 
     private async Task<IReadOnlyList<BackendView>> ListAsync(int count)
     {
         IReadOnlyList<BackendView> rows = [];
         await Eventually.Until(
             async () => (rows = (await ann.ReadAsync("backends")).Deserialize<BackendList>(MonitorJson.Options)!.Rows).Count == count,
-            Patience,
+            MaxWait,
             $"{count} backends",
             Stop
         );

@@ -12,7 +12,7 @@ namespace Coordination.Monitor.Tests.Budgets;
 /// <summary>Cost, budgets and spend alerts as the API shows them, on both databases.</summary>
 public abstract class When_runs_cost_money(bool postgres) : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private static readonly Spending Large = new() { Model = "large" };
     private static readonly Spending Unpriced = new() { Model = "unlisted" };
     private Receiver receiver = null!;
@@ -31,7 +31,7 @@ public abstract class When_runs_cost_money(bool postgres) : IAsyncLifetime
             postgres,
             monitor =>
             {
-                (monitor.Notices.After, monitor.Notices.LookEvery) = (TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
+                (monitor.Notices.After, monitor.Notices.PollInterval) = (TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
                 monitor.Notices.Line.Add(
                     new NoticeReceiver
                     {
@@ -44,7 +44,7 @@ public abstract class When_runs_cost_money(bool postgres) : IAsyncLifetime
             services => services.AddAgent<Spender>("spender", agent => agent.Owner = "research")
         );
         ann = host.As("ann");
-        await Eventually.Until(async () => (await Runs.GetAgentTypesAsync(Stop)).Count == 8, Patience, "the spender", Stop);
+        await Eventually.Until(async () => (await Runs.GetAgentTypesAsync(Stop)).Count == 8, MaxWait, "the spender", Stop);
     }
 
     public async ValueTask DisposeAsync()
@@ -140,7 +140,7 @@ public abstract class When_runs_cost_money(bool postgres) : IAsyncLifetime
         var answers = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => ann.OperateAsync(Raise(new { usd = 2 }), key)));
         answers.Append(await ann.OperateAsync(Raise(new { usd = 2 }), key)).ShouldAllBe(answer => answer.StatusCode == HttpStatusCode.OK);
 
-        (await Runs.WaitAsync(run, Patience, Stop)).Status.ShouldBe("completed");
+        (await Runs.WaitAsync(run, MaxWait, Stop)).Status.ShouldBe("completed");
         Rows(await ann.ReadAsync("budgets")).Single().GetProperty("limitMicroUsd").GetInt64().ShouldBe(2_500_000);
         var entry = Rows(await ann.ReadAsync("audit?kind=budget.raise&outcome=done")).ShouldHaveSingleItem();
         (Text(entry, "target"), Text(entry, "detail")).ShouldBe(($"budget {budget}", "raised by $2.00"));
@@ -152,9 +152,9 @@ public abstract class When_runs_cost_money(bool postgres) : IAsyncLifetime
     {
         var parent = await SubmitAsync(new Spending { Children = [Large] }, budget: 0.5m);
         var other = parent;
-        for (var i = 0; i < AttentionList.MostOfOneKind + 1; i++)
+        for (var i = 0; i < AttentionList.MaxOfOneKind + 1; i++)
             other = await SubmitAsync(Large, budget: 0.5m);
-        await Eventually.Until(() => Task.FromResult(Notified.Count >= 6), Patience, "a notification for each hold", Stop);
+        await Eventually.Until(() => Task.FromResult(Notified.Count >= 6), MaxWait, "a notification for each hold", Stop);
         Text(Notified.Single(data => Text(data, "link") == $"/decisions?open=budget%3Arun%3A{other}"), "detail")
             .ShouldEndWith("The owner of spender is research.");
         var overview = await UntilAsync("overview", page => page.GetProperty("nav").GetProperty("budgets").GetInt32() == 6);
@@ -191,13 +191,13 @@ public abstract class When_runs_cost_money(bool postgres) : IAsyncLifetime
             )
         ).JsonAsync();
         cancel.GetProperty("total").GetInt32().ShouldBe(2, "the held child run and its parent");
-        (await Runs.WaitAsync(parent, Patience, Stop)).Status.ShouldBe("cancelled");
+        (await Runs.WaitAsync(parent, MaxWait, Stop)).Status.ShouldBe("cancelled");
         Rows(await ann.ReadAsync($"audit?kind=run.cancel&run={parent}")).Select(row => Text(row, "reason")).ShouldBe(["too expensive"]);
         (await Runs.GetAsync(other, Stop))!.Status.ShouldBe("running");
 
         await Eventually.Until(
             () => Task.FromResult(Notified.Exists(data => Text(data, "link").EndsWith($"{last}", StringComparison.Ordinal))),
-            Patience,
+            MaxWait,
             "the last hold",
             Stop
         );
@@ -213,7 +213,7 @@ public abstract class When_runs_cost_money(bool postgres) : IAsyncLifetime
     private async Task<JsonElement> UntilAsync(string path, Func<JsonElement, bool> reached)
     {
         JsonElement last = default;
-        await Eventually.Until(async () => reached(last = await ann.ReadAsync(path)), Patience, $"the expected response to {path}", Stop);
+        await Eventually.Until(async () => reached(last = await ann.ReadAsync(path)), MaxWait, $"the expected response to {path}", Stop);
         return last;
     }
 

@@ -12,7 +12,7 @@ namespace Coordination.Monitor.Tests.Decisions;
 public abstract class When_a_step_asks_a_person(When_a_step_asks_a_person.Installation installation)
 {
     private const string Id = "approval:call_abc#2";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
     private MonitorHost Host => installation.Host;
@@ -26,7 +26,7 @@ public abstract class When_a_step_asks_a_person(When_a_step_asks_a_person.Instal
 
         refused.Message.ShouldContain("It must be true or false; you gave a string.");
         await Host.Runs.AnswerAsync(run, "ask", Id, true, "ana", Cancel);
-        (await Host.Runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe("completed");
+        (await Host.Runs.WaitAsync(run, MaxWait, Cancel)).Status.ShouldBe("completed");
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public abstract class When_a_step_asks_a_person(When_a_step_asks_a_person.Instal
         said[0].ShouldNotContain("secret");
         (await Host.Runs.GetQuestionsAsync(run, Cancel)).ShouldHaveSingleItem();
         await Host.Runs.AnswerAsync(run, "ask", Id, true, "ana", Cancel);
-        (await Host.Runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe("completed");
+        (await Host.Runs.WaitAsync(run, MaxWait, Cancel)).Status.ShouldBe("completed");
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public abstract class When_a_step_asks_a_person(When_a_step_asks_a_person.Instal
         // The page hides the decisions that it has answered, by their id.
         await UntilAsync(async () => (await DecisionAsync(run)).GetProperty("id").GetString() != first);
         (await AnswerAsync(run, true)).ShouldBe(HttpStatusCode.OK);
-        (await Host.Runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe("completed");
+        (await Host.Runs.WaitAsync(run, MaxWait, Cancel)).Status.ShouldBe("completed");
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public abstract class When_a_step_asks_a_person(When_a_step_asks_a_person.Instal
 
         await Host.Runs.AnswerAsync(run, "ask", Id, 7, "ana", Cancel);
 
-        (await Host.Runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe("completed");
+        (await Host.Runs.WaitAsync(run, MaxWait, Cancel)).Status.ShouldBe("completed");
     }
 
     [Theory]
@@ -180,7 +180,7 @@ public abstract class When_a_step_asks_a_person(When_a_step_asks_a_person.Instal
     private static Task UntilAsync(
         Func<Task<bool>> condition,
         [System.Runtime.CompilerServices.CallerArgumentExpression(nameof(condition))] string what = ""
-    ) => Eventually.Until(condition, Patience, what, Cancel);
+    ) => Eventually.Until(condition, MaxWait, what, Cancel);
 
     private sealed record Wish(
         string Text,

@@ -16,7 +16,7 @@ namespace Coordination.Monitor.Tests;
 internal sealed class MonitorHost : IAsyncDisposable
 {
     private const string Policy = "monitor";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private readonly WebApplication web;
     private readonly DirectoryInfo? place;
 
@@ -132,7 +132,7 @@ internal sealed class MonitorHost : IAsyncDisposable
         (int Status, string Text) answer = default;
         await Eventually.Until(
             async () => (answer = await TextAsync(path)).Status == status,
-            Patience,
+            MaxWait,
             $"{path} to answer {status}",
             TestContext.Current.CancellationToken
         );
@@ -152,7 +152,7 @@ internal sealed class MonitorHost : IAsyncDisposable
         {
             await Eventually.Until(
                 async () => reached(answer = await GetAsync(path, roles)),
-                within ?? Patience,
+                within ?? MaxWait,
                 $"{path} to say so",
                 TestContext.Current.CancellationToken
             );
@@ -168,7 +168,7 @@ internal sealed class MonitorHost : IAsyncDisposable
     public async Task<Guid> RunAsync(RunPlan plan, SubmitOptions? options = null)
     {
         var run = await Runs.SubmitAsync(plan, options, TestContext.Current.CancellationToken);
-        var info = await Runs.WaitAsync(run, Patience, TestContext.Current.CancellationToken);
+        var info = await Runs.WaitAsync(run, MaxWait, TestContext.Current.CancellationToken);
         await ListedAsync(run, row => row.GetProperty("status").GetString() == info.Status);
         return run;
     }

@@ -27,11 +27,11 @@ internal sealed class Listening : IDisposable
     /// <summary>The next event that is as wanted; null: the connection was ended.</summary>
     public async Task<Heard?> UntilAsync(Func<Heard, bool> wanted)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        patience.CancelAfter(TimeSpan.FromSeconds(30));
+        using var maxWait = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        maxWait.CancelAfter(TimeSpan.FromSeconds(30));
         string? id = null;
         string? topic = null;
-        while (await reader.ReadLineAsync(patience.Token) is { } line)
+        while (await reader.ReadLineAsync(maxWait.Token) is { } line)
         {
             if (line.StartsWith("id: ", StringComparison.Ordinal))
                 id = line[4..];

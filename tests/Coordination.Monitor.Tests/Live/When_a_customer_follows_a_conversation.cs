@@ -14,7 +14,7 @@ namespace Coordination.Monitor.Tests.Live;
 public sealed class When_a_customer_follows_a_conversation(ClerkOnSqlite clerk) : IClassFixture<ClerkOnSqlite>, IAsyncLifetime
 {
     private static readonly AgentContract<Line, JsonElement> Desk = new("clerk");
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly string customer = $"{Guid.NewGuid()}";
     private WebApplication app = null!;
@@ -83,7 +83,7 @@ public sealed class When_a_customer_follows_a_conversation(ClerkOnSqlite clerk) 
         var events = await ReadAsync("/plain", until: "\"suspended\"");
 
         await Runs.CancelAsync(turn, "staff", force: true, cancellationToken: Cancel);
-        await Runs.WaitAsync(turn.RunId, Patience, Cancel);
+        await Runs.WaitAsync(turn.RunId, MaxWait, Cancel);
         var cursor = JsonElement.Parse(events[^1]).GetProperty("cursor").GetString();
         events.AddRange(await ReadAsync($"/plain?after={cursor}", until: "\"end\""));
 
@@ -116,7 +116,7 @@ public sealed class When_a_customer_follows_a_conversation(ClerkOnSqlite clerk) 
 
     private async Task<List<string>> ReadAsync(string path, string until)
     {
-        using var deadline = new CancellationTokenSource(Patience);
+        using var deadline = new CancellationTokenSource(MaxWait);
         using var client = new HttpClient();
         await using var stream = await client.GetStreamAsync(new Uri(app.Urls.Single() + path), deadline.Token);
         List<string> events = [];

@@ -39,7 +39,7 @@ public sealed class AlertRulesTests
         options.Line[2].Kinds.Add("effect");
         var item = Asks with { Kind = kind, Assignee = assignee, Team = team };
 
-        AlertRules.Decide([item], [Standing(item, 1)], [], options, Now).Say.ShouldHaveSingleItem().Receiver.ShouldBe(told);
+        AlertRules.Decide([item], [Standing(item, 1)], [], options, Now).Notifications.ShouldHaveSingleItem().Receiver.ShouldBe(told);
     }
 
     [Fact]
@@ -57,7 +57,9 @@ public sealed class AlertRulesTests
     public void The_next_in_line_is_told_when_it_still_needs_a_person(double minutes, string told) =>
         string.Join(
                 ' ',
-                AlertRules.Decide([Asks], [Standing(Asks, minutes)], [], InLine("ann", "bob", "cy"), Now).Say.Select(say => say.Receiver)
+                AlertRules
+                    .Decide([Asks], [Standing(Asks, minutes)], [], InLine("ann", "bob", "cy"), Now)
+                    .Notifications.Select(say => say.Receiver)
             )
             .ShouldBe(told);
 
@@ -73,7 +75,7 @@ public sealed class AlertRulesTests
         var alert = Standing(Asks, 100_000);
         AlertRules
             .Decide([Asks], [alert], [Told(alert, "ann", number, minutesAgo)], InLine("ann"), Now)
-            .Say.Select(say => (int?)say.Number)
+            .Notifications.Select(say => (int?)say.Number)
             .SingleOrDefault()
             .ShouldBe(next);
     }
@@ -82,7 +84,7 @@ public sealed class AlertRulesTests
     public void Nothing_more_is_written_while_a_message_has_not_arrived()
     {
         var alert = Standing(Asks, 600);
-        AlertRules.Decide([Asks], [alert], [Told(alert, "ann", 0, 500, "waiting")], InLine("ann"), Now).Say.ShouldBeEmpty();
+        AlertRules.Decide([Asks], [alert], [Told(alert, "ann", 0, 500, "waiting")], InLine("ann"), Now).Notifications.ShouldBeEmpty();
     }
 
     [Theory]
@@ -92,25 +94,25 @@ public sealed class AlertRulesTests
     {
         var known = Asks with { Kind = kind, Severity = severity };
         var alert = Standing(known, 600);
-        AlertRules.Decide([known], [alert], [], InLine("ann", "bob"), Now).Say.ShouldHaveSingleItem().Receiver.ShouldBe("ann");
-        AlertRules.Decide([known], [alert], [Told(alert, "ann", 0, 500)], InLine("ann", "bob"), Now).Say.ShouldBeEmpty();
+        AlertRules.Decide([known], [alert], [], InLine("ann", "bob"), Now).Notifications.ShouldHaveSingleItem().Receiver.ShouldBe("ann");
+        AlertRules.Decide([known], [alert], [Told(alert, "ann", 0, 500)], InLine("ann", "bob"), Now).Notifications.ShouldBeEmpty();
     }
 
     [Fact]
     public void A_matter_is_over_when_it_is_gone_for_a_while_and_new_when_it_comes_again()
     {
         var plan = AlertRules.Decide([Asks], [], [], InLine("ann"), Now);
-        (plan.New.Count, plan.Say.Count).ShouldBe((1, 0));
-        AlertRules.Decide([], [Standing(Asks, 10, lastSeen: 1)], [], InLine("ann"), Now).Over.ShouldBeEmpty();
-        AlertRules.Decide([], [Standing(Asks, 10, lastSeen: 3)], [], InLine("ann"), Now).Over.Count.ShouldBe(1);
-        AlertRules.Decide([Asks], [Standing(Asks, 10, lastSeen: 3)], [], InLine("ann"), Now).GoOn.Count.ShouldBe(1);
+        (plan.Opened.Count, plan.Notifications.Count).ShouldBe((1, 0));
+        AlertRules.Decide([], [Standing(Asks, 10, lastSeen: 1)], [], InLine("ann"), Now).Resolved.ShouldBeEmpty();
+        AlertRules.Decide([], [Standing(Asks, 10, lastSeen: 3)], [], InLine("ann"), Now).Resolved.Count.ShouldBe(1);
+        AlertRules.Decide([Asks], [Standing(Asks, 10, lastSeen: 3)], [], InLine("ann"), Now).Ongoing.Count.ShouldBe(1);
     }
 
     [Fact]
     public void That_somebody_does_not_hear_is_said_to_nobody()
     {
         var deaf = Asks with { Kind = AttentionKind.Notice };
-        AlertRules.Decide([deaf], [], [], InLine("ann"), Now).New.ShouldBeEmpty();
+        AlertRules.Decide([deaf], [], [], InLine("ann"), Now).Opened.ShouldBeEmpty();
     }
 
     [Fact]

@@ -98,7 +98,7 @@ public sealed class When_a_webhook_is_sent
         options.Notices.PageAddress = new Uri("https://monitor.example.org/coordination");
         var matter = new Alert(Guid.Parse("019c11f0-5b80-7c3e-9a41-6d2f0e8b7a15"), "", since, since);
         var item = new Attention(AttentionKind.Question, "vote", title, detail, since, null, "/decisions?open=question%3ARUN%3Apay", 1);
-        return NotificationBody.Of(new Saying(matter, item, "on call", reminder), options, time.GetUtcNow());
+        return NotificationBody.Of(new PlannedNotification(matter, item, "on call", reminder), options, time.GetUtcNow());
     }
 
     private NoticeReceiver To(Uri url) =>

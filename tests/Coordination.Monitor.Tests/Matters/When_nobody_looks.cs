@@ -10,7 +10,7 @@ namespace Coordination.Monitor.Tests.Matters;
 /// <summary>An agent asks, and people who do not look at the page hear of it: on both databases.</summary>
 public abstract class When_nobody_looks(bool postgres)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private const string Secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
     [Fact, Trait("req", "OPS-02")]
@@ -24,7 +24,7 @@ public abstract class When_nobody_looks(bool postgres)
         var run = await host.RunAsync("asking", "input-wait");
         using var ann = host.As("ann", "viewer");
 
-        // Without any patience, people may also hear of an agent that was still starting.
+        // Without any timeout, people may also hear of an agent that was still starting.
         var told = receiver.Messages.Where(message => message.Body.Contains($"{run}", StringComparison.Ordinal));
         await UntilAsync(
             async () => told.Any() && (await StatusesAsync(ann)).Distinct().SequenceEqual(["delivered"]),
@@ -129,7 +129,7 @@ public abstract class When_nobody_looks(bool postgres)
     private static void Tell(MonitorOptions monitor, Receiver receiver)
     {
         var notices = monitor.Notices;
-        (notices.After, notices.LookEvery, notices.TryAgainAfter) = (
+        (notices.After, notices.PollInterval, notices.TryAgainAfter) = (
             TimeSpan.Zero,
             TimeSpan.FromMilliseconds(50),
             TimeSpan.FromMilliseconds(50)
@@ -149,7 +149,7 @@ public abstract class When_nobody_looks(bool postgres)
         (await client.ReadAsync("notices")).GetProperty("rows").EnumerateArray().Select(row => row.GetProperty("status").GetString());
 
     private static Task UntilAsync(Func<Task<bool>> reached, string what) =>
-        Eventually.Until(reached, Patience, what, TestContext.Current.CancellationToken);
+        Eventually.Until(reached, MaxWait, what, TestContext.Current.CancellationToken);
 }
 
 [Trait("tier", "ci")]

@@ -38,7 +38,7 @@ public sealed class A_running_host_that_is_disposed : IDisposable
         first.Dispose();
 
         using var second = await RestartAsync(Place.Agent);
-        (await Runs(second).WaitAsync(run, Application.Patience)).Value.ShouldBe("shipped");
+        (await Runs(second).WaitAsync(run, Application.MaxWait)).Value.ShouldBe("shipped");
         await ShouldHaveNoFaultAsync(second);
     }
 
@@ -56,7 +56,7 @@ public sealed class A_running_host_that_is_disposed : IDisposable
         using var first = Build(place, carrier);
         await first.StartAsync(Cancel);
         var run = await Runs(first).SubmitAsync(Shipping, new Order("A-17"));
-        await carrier.Called.Task.WaitAsync(Application.Patience, Cancel);
+        await carrier.Called.Task.WaitAsync(Application.MaxWait, Cancel);
         // The container disposes the carrier first. Its disposal lasts until the step has ended, while the store is still open.
         var agent = first.Services.GetServices<AgentRegistration>().Single();
         var endpoints = first.Services.GetRequiredService<LocalEndpoints>();
@@ -65,7 +65,7 @@ public sealed class A_running_host_that_is_disposed : IDisposable
         first.Dispose();
 
         using var second = await RestartAsync(place);
-        (await Runs(second).WaitAsync(run, Application.Patience)).Value.ShouldBe("shipped");
+        (await Runs(second).WaitAsync(run, Application.MaxWait)).Value.ShouldBe("shipped");
         second.Services.GetRequiredService<Carrier>().Attempts.ShouldBe([1]);
         await ShouldHaveNoFaultAsync(second);
     }
@@ -93,7 +93,7 @@ public sealed class A_running_host_that_is_disposed : IDisposable
 
         var run = await Runs(host).SubmitAsync(Shipping, new Order("A-17"));
 
-        var failure = await Should.ThrowAsync<Exception>(async () => _ = (await Runs(host).WaitAsync(run, Application.Patience)).Value);
+        var failure = await Should.ThrowAsync<Exception>(async () => _ = (await Runs(host).WaitAsync(run, Application.MaxWait)).Value);
         failure.Message.ShouldContain(ReasonCode.NonRetryable);
         await host.StopAsync(Cancel);
     }
@@ -180,7 +180,7 @@ public sealed class A_running_host_that_is_disposed : IDisposable
         public async ValueTask DisposeAsync()
         {
             disposed.TrySetResult();
-            await Eventually.Until(HasEnded, Application.Patience, "the end of the step", Cancel);
+            await Eventually.Until(HasEnded, Application.MaxWait, "the end of the step", Cancel);
         }
     }
 

@@ -26,8 +26,8 @@ public sealed class An_application_without_settings
 
         var run = await application.Runs.SubmitAsync(Application.Greeting, new("Ada"));
 
-        (await application.Runs.WaitAsync(run, Application.Patience)).Value.ShouldBe("Everything greets Ada");
-        (await heard.Task.WaitAsync(Application.Patience)).ShouldBe("Ada");
+        (await application.Runs.WaitAsync(run, Application.MaxWait)).Value.ShouldBe("Everything greets Ada");
+        (await heard.Task.WaitAsync(Application.MaxWait)).ShouldBe("Ada");
         application.Log.ShouldBe([$"Coordination runs in the role Everything on the SQLite file {application.File}"]);
         application.HealthChecks.ShouldBe(
             ["masstransit-bus", "coordination-outbox", "coordination-receiving", "coordination-agents"],

@@ -17,7 +17,7 @@ namespace Coordination.Monitor.Tests.OneCall;
 /// <summary>A web application with the given settings, such as <c>Coordination:Role=Host</c>. Its container is validated, as in Development.</summary>
 internal sealed class Application : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-one-call-");
     private WebApplication? built;
@@ -63,7 +63,7 @@ internal sealed class Application : IAsyncDisposable
         return this;
     }
 
-    public Task StartAsync() => App.StartAsync(TestContext.Current.CancellationToken).WaitAsync(Patience);
+    public Task StartAsync() => App.StartAsync(TestContext.Current.CancellationToken).WaitAsync(MaxWait);
 
     public async ValueTask DisposeAsync()
     {

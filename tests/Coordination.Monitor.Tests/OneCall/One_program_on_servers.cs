@@ -29,7 +29,7 @@ public sealed class One_program_on_servers
         var run = await client.Runs.SubmitAsync(Application.Greeting, new("Ada"));
         await worker.StartAsync();
 
-        (await client.Runs.WaitAsync(run, Application.Patience)).Value.ShouldBe("Worker greets Ada");
+        (await client.Runs.WaitAsync(run, Application.MaxWait)).Value.ShouldBe("Worker greets Ada");
         host.Get<IEnumerable<AgentRegistration>>().Concat(client.Get<IEnumerable<AgentRegistration>>()).ShouldBeEmpty();
         host.HealthChecks.ShouldBe(["coordination-outbox", "coordination-receiving"], ignoreOrder: true);
         host.Log.ShouldHaveSingleItem()
@@ -78,7 +78,7 @@ public sealed class One_program_on_servers
     private static Task WaitsAsync(Application application, string remedy) =>
         Eventually.Until(
             () => application.Log.Any(line => line.EndsWith(remedy, StringComparison.Ordinal)),
-            Application.Patience,
+            Application.MaxWait,
             "the reason for waiting",
             Cancel
         );

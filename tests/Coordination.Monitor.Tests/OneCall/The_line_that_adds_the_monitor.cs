@@ -63,7 +63,7 @@ public sealed class The_line_that_adds_the_monitor
 
     private static async Task<(HttpStatusCode Status, string Body)> GetAsync(Application application, string path, string? user = null)
     {
-        using var client = new HttpClient { Timeout = Application.Patience };
+        using var client = new HttpClient { Timeout = Application.MaxWait };
         if (user is not null)
         {
             client.DefaultRequestHeaders.Add(TestUsers.UserHeader, user);

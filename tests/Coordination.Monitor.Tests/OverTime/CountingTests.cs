@@ -52,7 +52,7 @@ public sealed class CountingTests
         for (var i = 0; i < 1_000; i++)
             figures.Fails($"{i} {new string('x', 1_000)}");
 
-        figures.Failed.Count.ShouldBe(StatisticsTotals.MostCauses + 1);
+        figures.Failed.Count.ShouldBe(StatisticsTotals.MaxCauses + 1);
         figures.Failed.Values.Sum().ShouldBe(1_000);
         figures.Write().Length.ShouldBeLessThan(4_000);
         StatisticsTotals.Read(figures.Write()).Write().ShouldBe(figures.Write());

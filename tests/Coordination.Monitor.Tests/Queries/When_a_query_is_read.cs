@@ -64,7 +64,7 @@ public sealed class When_a_query_is_read
     [Fact]
     public void A_query_is_bounded()
     {
-        QueryText.Parse(string.Join(' ', Enumerable.Repeat("a", 30))).Clauses.Count.ShouldBe(QueryText.MostClauses);
+        QueryText.Parse(string.Join(' ', Enumerable.Repeat("a", 30))).Clauses.Count.ShouldBe(QueryText.MaxClauses);
         QueryText.Parse(new string('a', 600)).Problems.ShouldHaveSingleItem().Start.ShouldBe(500);
     }
 

@@ -14,7 +14,7 @@ namespace Coordination.Monitor.Tests.Registry;
 public abstract class When_real_agents_work(bool postgres)
 {
     private const string All = "viewer,of:*";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
@@ -33,7 +33,7 @@ public abstract class When_real_agents_work(bool postgres)
                     .AddAgent<Support>("support", agent => (agent.Owner, agent.Tools["pay"]) = ("care", EffectClass.Keyed))
         );
         var (runs, units) = (host.Services.GetRequiredService<RunClient>(), host.Services.GetRequiredService<IUnitOfWorkFactory>());
-        await Eventually.Until(async () => (await runs.GetAgentTypesAsync(Stop)).Count == 8, Patience, "the agent", Stop);
+        await Eventually.Until(async () => (await runs.GetAgentTypesAsync(Stop)).Count == 8, MaxWait, "the agent", Stop);
         // This type is registered, and its workers have stopped.
         await units.ExecuteAsync(
             new Statement(
@@ -48,7 +48,7 @@ public abstract class When_real_agents_work(bool postgres)
             .Step("one", "support", new Job { Do = "work" }, compensateWith: "support")
             .Step("two", "support", new Job { Do = "fail" }, after: ["one"]);
         var run = await runs.SubmitAsync(plan, new SubmitOptions { Tenant = "red", Requester = "ann" }, Stop);
-        (await runs.WaitAsync(run, Patience, Stop)).Status.ShouldBe("failed");
+        (await runs.WaitAsync(run, MaxWait, Stop)).Status.ShouldBe("failed");
         using var viewer = host.As("ann", All);
 
         // The host's own counter is at work.
@@ -108,7 +108,7 @@ public abstract class When_real_agents_work(bool postgres)
         ];
 
     private static Task UntilAsync(HttpClient client, string path, Func<string, bool> reached) =>
-        Eventually.Until(async () => reached((await client.ReadAsync(path)).GetRawText()), Patience, path, Stop);
+        Eventually.Until(async () => reached((await client.ReadAsync(path)).GetRawText()), MaxWait, path, Stop);
 
     private sealed class Calls : ConcurrentDictionary<string, int>
     {

@@ -51,7 +51,7 @@ public sealed class When_a_run_on_servers_is_run_again_from_a_step(RerunHost.OnS
 
 public abstract class When_a_run_is_run_again_from_a_step
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private static readonly RunAgainOptions Confirmed = new() { AllowRepeatedEffects = true };
     private static readonly Chapter Reads = new();
     private static readonly Chapter Pays = new() { Pays = true };
@@ -130,7 +130,7 @@ public abstract class When_a_run_is_run_again_from_a_step
 
         var ids = await Task.WhenAll(runs.RunAgainAsync(source.RunId, "left"), runs.RunAgainAsync(source.RunId, "left"));
 
-        (await runs.WaitAsync(ids.Distinct().ShouldHaveSingleItem(), Patience, Stop)).Status.ShouldBe("completed");
+        (await runs.WaitAsync(ids.Distinct().ShouldHaveSingleItem(), MaxWait, Stop)).Status.ShouldBe("completed");
         outside.Of(ids[0]).ShouldBe(["model left", "model join"]);
         (await host.OneAsync("run_history", "count(*)", "type = 'step-dispatched' AND run_id", ids[0])).ShouldBe("2");
     }
@@ -194,9 +194,9 @@ public abstract class When_a_run_is_run_again_from_a_step
             .Step("hold", "writer", Pays, compensateWith: "writer")
             .Step("charge", "doubtful", after: ["hold"], pivot: true);
         var source = await runs.SubmitAsync(plan, cancellationToken: Stop);
-        await Eventually.Until(async () => (await runs.GetQuestionsAsync(source, Stop)).Count == 1, Patience, "the doubt", Stop);
+        await Eventually.Until(async () => (await runs.GetQuestionsAsync(source, Stop)).Count == 1, MaxWait, "the doubt", Stop);
         await runs.CancelAsync(source, "ann", cancellationToken: Stop);
-        (await runs.WaitAsync(source, Patience, Stop)).NotCompensated.ShouldBe(["hold"]);
+        (await runs.WaitAsync(source, MaxWait, Stop)).NotCompensated.ShouldBe(["hold"]);
 
         (await PreviewAsync(source, "charge")).ShouldStartWith("This may be done twice: pay@1 (step hold), send@1 (step charge).");
     }
@@ -222,9 +222,9 @@ public abstract class When_a_run_is_run_again_from_a_step
     public async Task A_rerun_does_not_join_another_run_of_its_business_scope()
     {
         var scoped = new SubmitOptions { BusinessScope = "ticket/17" };
-        var source = await runs.WaitAsync(await runs.SubmitAsync(Chain(("a", Reads)), scoped, Stop), Patience, Stop);
+        var source = await runs.WaitAsync(await runs.SubmitAsync(Chain(("a", Reads)), scoped, Stop), MaxWait, Stop);
         var other = await runs.SubmitAsync(Chain(("a", new Chapter { Asks = true })), scoped, Stop);
-        await Eventually.Until(async () => (await runs.GetQuestionsAsync(other, Stop)).Count == 1, Patience, "the other run", Stop);
+        await Eventually.Until(async () => (await runs.GetQuestionsAsync(other, Stop)).Count == 1, MaxWait, "the other run", Stop);
 
         (await AgainAsync(source.RunId, "a")).Problems.ToString()!.ShouldContain($"Run {other} has the same requester and business scope");
     }
@@ -281,7 +281,7 @@ public abstract class When_a_run_is_run_again_from_a_step
         var source = (await RunAsync(Chain(("a", later), ("b", Reads)), "completed")).RunId;
         await Eventually.Until(
             async () => await host.OneAsync("run_child", "1", "parent_run_id", source) is not null,
-            Patience,
+            MaxWait,
             "the child run",
             Stop
         );
@@ -325,7 +325,7 @@ public abstract class When_a_run_is_run_again_from_a_step
         (await AgainAsync(source, "publish")).Status.ShouldBe("completed");
         var asked = await runs.RunAgainAsync(source, "review", correction, Stop);
         using var ann = host.As("ann");
-        await Eventually.Until(async () => (await runs.GetQuestionsAsync(asked, Stop)).Count == 1, Patience, "the question", Stop);
+        await Eventually.Until(async () => (await runs.GetQuestionsAsync(asked, Stop)).Count == 1, MaxWait, "the question", Stop);
         (await RefusalAsync(ann, asked, new { fromStep = "publish" })).ShouldContain("has not ended");
         (await RefusalAsync(ann, source, new { fromStep = "draft" })).ShouldContain($"the work of run {asked}");
         TextOf(await ApproveAsync(asked), "publish").ShouldBe("other publish ");
@@ -352,7 +352,7 @@ public abstract class When_a_run_is_run_again_from_a_step
         var done = await (await ann.OperateAsync(Again(run, valid))).JsonAsync();
 
         var rerun = Guid.Parse(done.GetProperty("items")[0].GetProperty("href").GetString()!["/runs/".Length..]);
-        TextOf(await runs.WaitAsync(rerun, Patience, Stop), "third").ShouldBe("classified third ");
+        TextOf(await runs.WaitAsync(rerun, MaxWait, Stop), "third").ShouldBe("classified third ");
         done.GetProperty("commandLine").GetString()!.ShouldContain("--from third --output second=FILE");
         (await host.OneAsync("monitor_operation", "request", "id", done.GetProperty("id").GetGuid()))!.ShouldNotContain("classified");
         (await RefusalAsync(ann, run, valid)).ShouldContain($"as run {rerun}");
@@ -407,18 +407,18 @@ public abstract class When_a_run_is_run_again_from_a_step
 
     private async Task<RunInfo> RunAsync(RunPlan plan, string status)
     {
-        var run = await runs.WaitAsync(await runs.SubmitAsync(plan, cancellationToken: Stop), Patience, Stop);
+        var run = await runs.WaitAsync(await runs.SubmitAsync(plan, cancellationToken: Stop), MaxWait, Stop);
         run.Status.ShouldBe(status, $"{run.Detail}{run.Problems}");
         return run;
     }
 
     private async Task<RunInfo> AgainAsync(Guid run, string step, RunAgainOptions? options = null) =>
-        await runs.WaitAsync(await runs.RunAgainAsync(run, step, options, Stop), Patience, Stop);
+        await runs.WaitAsync(await runs.RunAgainAsync(run, step, options, Stop), MaxWait, Stop);
 
     private async Task<RunInfo> ApproveAsync(Guid run)
     {
-        await Eventually.Until(async () => (await runs.GetQuestionsAsync(run, Stop)).Count == 1, Patience, "the question", Stop);
+        await Eventually.Until(async () => (await runs.GetQuestionsAsync(run, Stop)).Count == 1, MaxWait, "the question", Stop);
         await runs.AnswerAsync(run, "review", "approve", true, "ann", Stop);
-        return await runs.WaitAsync(run, Patience, Stop);
+        return await runs.WaitAsync(run, MaxWait, Stop);
     }
 }

@@ -22,7 +22,7 @@ public sealed class The_id_of_a_joined_submission_on_servers(RerunHost.OnServers
 public abstract class The_id_of_a_joined_submission(RerunHost fixture)
 {
     private const string Tenant = "red";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private static readonly RunPlan Asks = Plan.Named("asks")
         .Step("pay", "writer", new Chapter { Pays = true })
         .Step("ask", "writer", new Chapter { Asks = true }, after: ["pay"]);
@@ -98,7 +98,7 @@ public abstract class The_id_of_a_joined_submission(RerunHost fixture)
         await SendAsync(joined, answer, "blue");
         await Eventually.Until(
             async () => await fixture.Host.OneAsync("dead_letter", "detail", "group_id", joined) == $"There is no run {joined}.",
-            Patience,
+            MaxWait,
             "the refusal",
             Stop
         );
@@ -139,7 +139,7 @@ public abstract class The_id_of_a_joined_submission(RerunHost fixture)
             }
         );
 
-        await Eventually.Until(async () => await Client.GetAsync(run, Stop) is { Compensated: ["hold"] }, Patience, "the refund", Stop);
+        await Eventually.Until(async () => await Client.GetAsync(run, Stop) is { Compensated: ["hold"] }, MaxWait, "the refund", Stop);
         await OperateAsync("run.again", new { run = joined }, new { force = true });
     }
 
@@ -186,7 +186,7 @@ public abstract class The_id_of_a_joined_submission(RerunHost fixture)
 
         await Eventually.Until(
             async () => await fixture.Host.OneAsync("inbox", "1", "message_id", message) is not null,
-            Patience,
+            MaxWait,
             "its delivery",
             Stop
         );
@@ -196,10 +196,10 @@ public abstract class The_id_of_a_joined_submission(RerunHost fixture)
     private T Get<T>()
         where T : notnull => fixture.Host.Services.GetRequiredService<T>();
 
-    private async Task<string> EndAsync(Guid run) => (await Client.WaitAsync(run, Patience, Stop)).Status;
+    private async Task<string> EndAsync(Guid run) => (await Client.WaitAsync(run, MaxWait, Stop)).Status;
 
     private async Task QuestionAsync(Guid run) =>
-        await Eventually.Until(async () => (await Client.GetQuestionsAsync(run, Stop)).Count == 1, Patience, "the question", Stop);
+        await Eventually.Until(async () => (await Client.GetQuestionsAsync(run, Stop)).Count == 1, MaxWait, "the question", Stop);
 
     private async Task<(Guid Run, Guid Joined)> JoinAsync(RunPlan plan)
     {
@@ -213,7 +213,7 @@ public abstract class The_id_of_a_joined_submission(RerunHost fixture)
     private async Task<RunInfo> AcceptedAsync(RunPlan plan)
     {
         var id = await Client.SubmitAsync(plan, scoped, Stop);
-        await Eventually.Until(async () => await Client.GetAsync(id, Stop) is not null, Patience, "the acceptance", Stop);
+        await Eventually.Until(async () => await Client.GetAsync(id, Stop) is not null, MaxWait, "the acceptance", Stop);
         return (await Client.GetAsync(id, Stop))!;
     }
 

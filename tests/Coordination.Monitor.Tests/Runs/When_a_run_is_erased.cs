@@ -14,7 +14,7 @@ public abstract class When_a_run_is_erased(bool postgres)
 {
     private const string Name = "zelda";
     private const string Roles = "viewer,operator,payload-reader";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
@@ -70,7 +70,7 @@ public abstract class When_a_run_is_erased(bool postgres)
         var (list, feed) = (new RunList(link), new UsageFeed(units));
         await list.OpenAsync(Stop);
         await list.MarkAsync(new Dictionary<Guid, string?> { [run] = null, [other] = null }, Stop);
-        await Eventually.Until(async () => !await feed.FollowAsync(Stop) && await UsesAsync() == 2, Patience, "both uses", Stop);
+        await Eventually.Until(async () => !await feed.FollowAsync(Stop) && await UsesAsync() == 2, MaxWait, "both uses", Stop);
         var (staleFeed, _) = await FeedState.ReadAsync(link, Stop);
         using var watch = ActivatorUtilities.CreateInstance<AlertWatch>(host.Get<IServiceProvider>());
         await NotifyAsync(run, Name);
@@ -115,7 +115,7 @@ public abstract class When_a_run_is_erased(bool postgres)
             var item = LockAttention.Of(new LockView("default", text, [request], 1, now));
             await watch.StoreAsync(new AlertPlan([item], [], [], []), now, Stop);
             var matter = (await host.Get<NotificationStore>().OpenAsync(Stop)).Alerts.Single(one => one.Topic == AlertRules.TopicOf(item));
-            await watch.StoreAsync(new AlertPlan([], [], [], [new Saying(matter, item, "chat", 0)]), now, Stop);
+            await watch.StoreAsync(new AlertPlan([], [], [], [new PlannedNotification(matter, item, "chat", 0)]), now, Stop);
         }
     }
 
@@ -128,7 +128,7 @@ public abstract class When_a_run_is_erased(bool postgres)
     {
         var plan = Plans.One("claim", new Job { Do = "fail", Says = person });
         var run = await host.Runs.SubmitAsync(plan, new SubmitOptions { Requester = person, BusinessScope = person }, Stop);
-        await host.Runs.WaitAsync(run, Patience, Stop);
+        await host.Runs.WaitAsync(run, MaxWait, Stop);
         return run;
     }
 

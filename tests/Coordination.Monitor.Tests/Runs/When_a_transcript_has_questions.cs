@@ -10,7 +10,7 @@ namespace Coordination.Monitor.Tests.Runs;
 [Trait("req", "OPS-01")]
 public sealed class When_a_transcript_has_questions
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -34,13 +34,13 @@ public sealed class When_a_transcript_has_questions
             string? id = null;
             await Eventually.Until(
                 async () => (await host.Runs.GetQuestionsAsync(run, Cancel)) is [var open] && answered.Add(id = open.QuestionId),
-                Patience,
+                MaxWait,
                 "the next question",
                 Cancel
             );
             await host.Runs.AnswerAsync(run, "one", id!, answer, by, Cancel);
         }
-        (await host.Runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe("completed");
+        (await host.Runs.WaitAsync(run, MaxWait, Cancel)).Status.ShouldBe("completed");
 
         var page = await host.GetAsync($"runs/{run}/transcript", "viewer,payload-reader");
 
@@ -59,11 +59,12 @@ public sealed class When_a_transcript_has_questions
             ]);
         entries[^1].Note.ShouldBe("The question 'close' was answered by lead.");
         entries[^1].Answer!.Question.ShouldBe("May I close the ticket?");
+        entries[0].Call!.Answer[0].Parts[^1].Tool.ShouldNotBeNull("a rejected request keeps its card");
         (entries[2].Attempt, entries[2].Call!.Answer[0].Parts[^1].Tool!.Attempt).ShouldBe((2, 3));
     }
 
-    [Theory, InlineData(4990), InlineData(100)]
-    public async Task A_refund_appears_once_whether_the_prompt_was_edited_before_or_after_it(int cents)
+    [Theory, InlineData(4990, false), InlineData(4990, true), InlineData(100, false), InlineData(100, true)]
+    public async Task A_refund_appears_once_whether_the_prompt_was_edited_before_or_after_it(int cents, bool keepsPrompts)
     {
         var prompt = new Prompt();
         await using var provider = ScriptedProvider.Start(request =>
@@ -71,7 +72,9 @@ public sealed class When_a_transcript_has_questions
         );
         await using var host = await MonitorHost.EmbeddedAsync(setting =>
             setting.Services = all =>
-                all.AddSingleton(prompt).AddSingleton(provider.Client(WireFormat.OpenAIChat)).AddAgent<RefundAgent>("refunds")
+                all.AddSingleton(prompt)
+                    .AddSingleton(provider.Client(WireFormat.OpenAIChat))
+                    .AddAgent<RefundAgent>("refunds", agent => agent.KeepPrompts = keepsPrompts)
         );
         var run = await host.Runs.SubmitAsync(
             Plan.Named("ticket").Step("one", "refunds", new Ticket("Refund.")),
@@ -82,14 +85,14 @@ public sealed class When_a_transcript_has_questions
             var answered = id;
             await Eventually.Until(
                 async () => await host.Runs.GetQuestionsAsync(run, Cancel) is [var open] && (id = open.QuestionId) != answered,
-                Patience,
+                MaxWait,
                 "the next question",
                 Cancel
             );
             prompt.Text = "Be kind.";
             await host.Runs.AnswerAsync(run, "one", id!, true, "lead", Cancel);
         }
-        (await host.Runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe("completed");
+        (await host.Runs.WaitAsync(run, MaxWait, Cancel)).Status.ShouldBe("completed");
 
         var page = await host.GetAsync($"runs/{run}/transcript", "viewer,payload-reader");
 

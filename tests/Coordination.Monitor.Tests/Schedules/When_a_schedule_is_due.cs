@@ -38,7 +38,7 @@ public abstract class ScheduleHost(bool postgres) : IAsyncLifetime
 public abstract class When_a_schedule_is_due(ScheduleHost fixture) : IAsyncLifetime
 {
     private const string All = "operator,of:*";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private static readonly RunPlan Report = Plan.Named("report").Step("write", "coder", new Job { Do = "ok", Says = "{scheduledAt}" });
     private static readonly RunPlan Endless = Plan.Named("endless").Step("write", "coder", new Job { Do = "wait" });
     private static readonly ScheduleOptions Hourly = new() { Cron = "@hourly", Overlap = ScheduleOverlap.Allow };
@@ -133,7 +133,7 @@ public abstract class When_a_schedule_is_due(ScheduleHost fixture) : IAsyncLifet
         await UntilAsync("slow", one => one.Skipped == 2);
 
         await host.Runs.CancelAsync(first, "test", force: true, cancellationToken: Stop);
-        await host.Runs.WaitAsync(first, Patience, Stop);
+        await host.Runs.WaitAsync(first, MaxWait, Stop);
         await Schedules.PutAsync("slow", Report, new() { Cron = "@hourly" }, Stop);
         await PassAsync(Noon.AddHours(2));
         (await SaidAsync((await GetAsync("slow")).LastRun!.RunId)).ShouldBe("2027-01-04T14:00:00+00:00");
@@ -297,7 +297,7 @@ public abstract class When_a_schedule_is_due(ScheduleHost fixture) : IAsyncLifet
         TimeProvider.System.GetUtcNow().ShouldBeGreaterThan(soon.AddMilliseconds(-50));
 
         await host.Runs.CancelAsync(later, "test", cancellationToken: Stop);
-        (await host.Runs.WaitAsync(later, Patience, Stop)).Status.ShouldBe("cancelled");
+        (await host.Runs.WaitAsync(later, MaxWait, Stop)).Status.ShouldBe("cancelled");
         (
             await Should.ThrowAsync<ArgumentException>(() => host.Runs.SubmitAsync(plan, new() { StartAt = start.AddDays(2) }, Stop))
         ).Message.ShouldContain("more than 365 days ahead");
@@ -324,7 +324,7 @@ public abstract class When_a_schedule_is_due(ScheduleHost fixture) : IAsyncLifet
                 before?.Invoke();
                 return reached(schedule = await GetAsync(name));
             },
-            Patience,
+            MaxWait,
             $"schedule {name}",
             Stop
         );
@@ -332,7 +332,7 @@ public abstract class When_a_schedule_is_due(ScheduleHost fixture) : IAsyncLifet
     }
 
     private async Task<string?> SaidAsync(Guid run) =>
-        (await host.Runs.WaitAsync(run, Patience, Stop)).Outputs["write"].GetProperty("said").GetString();
+        (await host.Runs.WaitAsync(run, MaxWait, Stop)).Outputs["write"].GetProperty("said").GetString();
 
     private async Task<int> PostAsync(string act, object body, string roles = All)
     {

@@ -15,7 +15,7 @@ namespace Coordination.Monitor.Tests.Work;
 /// <summary>Schemas, deprecation and retirement of contracts in a strict registry, on both databases.</summary>
 public abstract class When_contracts_evolve(bool postgres) : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private readonly Warnings warnings = new();
     private MonitorHost host = null!;
 
@@ -169,7 +169,7 @@ public abstract class When_contracts_evolve(bool postgres) : IAsyncLifetime
                 }
             )
         ).Text.ShouldContain("\"changes\":[]");
-        await Eventually.Until(async () => (await EndAsync(Refund())).Status == "completed", Patience, "an accepted plan", Stop);
+        await Eventually.Until(async () => (await EndAsync(Refund())).Status == "completed", MaxWait, "an accepted plan", Stop);
         Text(await host.GetAsync("contracts/schemas?contract=refund.v2"), "input")!.ShouldNotContain("cents");
     }
 
@@ -183,7 +183,7 @@ public abstract class When_contracts_evolve(bool postgres) : IAsyncLifetime
 
         await Eventually.Until(
             () => warnings.Lines.Count(line => line.Contains("'maxLength' of the schema changed from 0 to")) >= 14,
-            Patience,
+            MaxWait,
             "the changes",
             Stop
         );
@@ -193,13 +193,13 @@ public abstract class When_contracts_evolve(bool postgres) : IAsyncLifetime
     private static RunPlan Refund() => Plan.Named("refund").Step("pay", "refund", new Order(5)).Build();
 
     private async Task<RunInfo> EndAsync(RunPlan plan) =>
-        await host.Runs.WaitAsync(await host.Runs.SubmitAsync(plan, null, Stop), Patience, Stop);
+        await host.Runs.WaitAsync(await host.Runs.SubmitAsync(plan, null, Stop), MaxWait, Stop);
 
     /// <summary>Submits until the host's cache has expired.</summary>
     private async Task<(string Code, string Message)> RejectionAsync(RunPlan plan)
     {
         RunInfo run = null!;
-        await Eventually.Until(async () => (run = await EndAsync(plan)).Status == "rejected", Patience, "a rejection", Stop);
+        await Eventually.Until(async () => (run = await EndAsync(plan)).Status == "rejected", MaxWait, "a rejection", Stop);
         var problem = JsonSerializer.Deserialize<JsonElement>(run.Problems.ToString()!)[0];
         return (Text(problem, "code")!, Text(problem, "message")!);
     }

@@ -7,7 +7,7 @@ namespace Coordination.Monitor.Tests.Work;
 [Trait("run", "alone")]
 public sealed class When_the_broker_does_not_answer
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task Flow_answers_within_a_second_and_says_so()
@@ -32,7 +32,7 @@ public sealed class When_the_broker_does_not_answer
                 slowest = took > slowest ? took : slowest;
                 return flow.GetProperty("queues").ValueKind == JsonValueKind.Null;
             },
-            Patience,
+            MaxWait,
             "flow to say that the broker does not answer"
         );
         flow.GetProperty("brokerNote").GetString()!.ShouldStartWith("The broker does not respond");

@@ -17,7 +17,7 @@ namespace Coordination.Monitor.Tests.Work;
 /// <summary>The backbone with agents, voters and the monitor in one process, and what its API says.</summary>
 internal sealed class WorkHost(WebApplication app, string address, DirectoryInfo? folder) : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private readonly HttpClient http = new() { BaseAddress = new Uri($"{address}/coordination/api/v1/") };
 
     public IServiceProvider Services => app.Services;
@@ -112,7 +112,7 @@ internal sealed class WorkHost(WebApplication app, string address, DirectoryInfo
     public async Task<JsonElement> UntilAsync(string path, Func<JsonElement, bool> reached, string roles = "viewer")
     {
         JsonElement answer = default;
-        await Eventually.Until(async () => reached(answer = await GetAsync(path, roles)), Patience, $"{path} to say so: {answer}");
+        await Eventually.Until(async () => reached(answer = await GetAsync(path, roles)), MaxWait, $"{path} to say so: {answer}");
         return answer;
     }
 

@@ -9,7 +9,7 @@ public sealed class An_acknowledgement_window
     [Fact]
     public void One_acknowledgement_settles_everything_up_to_the_first_that_is_not_done()
     {
-        var window = new AckWindow(patience: 100);
+        var window = new AckWindow(maxWait: 100);
         foreach (var tag in new ulong[] { 1, 2, 3, 4, 5 })
         {
             window.Arrived(tag);
@@ -31,7 +31,7 @@ public sealed class An_acknowledgement_window
     [Fact]
     public void What_is_done_behind_one_that_takes_long_is_settled_singly()
     {
-        var window = new AckWindow(patience: 3);
+        var window = new AckWindow(maxWait: 3);
         for (ulong tag = 1; tag <= 4; tag++)
         {
             window.Arrived(tag);
@@ -49,7 +49,7 @@ public sealed class An_acknowledgement_window
     [Fact]
     public void One_that_was_given_back_is_never_acknowledged_and_holds_up_nobody()
     {
-        var window = new AckWindow(patience: 100);
+        var window = new AckWindow(maxWait: 100);
         window.Arrived(1);
         window.Arrived(2);
         window.Returned(1);
@@ -63,9 +63,9 @@ public sealed class An_acknowledgement_window
     public void Whatever_happens_only_done_deliveries_are_acknowledged_and_all_of_them_in_the_end() =>
         Gen.Select(Gen.Int[1, 8], Gen.Select(Gen.Int[0, 3], Gen.Int[0, 30]).Array[1, 200])
             .Sample(
-                (patience, moves) =>
+                (maxWait, moves) =>
                 {
-                    var window = new AckWindow(patience);
+                    var window = new AckWindow(maxWait);
                     var broker = new SortedSet<ulong>();
                     var done = new HashSet<ulong>();
                     ulong last = 0;

@@ -127,8 +127,8 @@ public sealed class On_SQLite
     public async Task A_file_that_another_process_holds_is_waited_for_once_and_not_twice()
     {
         var file = SqliteStores.NewFile();
-        var patience = TimeSpan.FromSeconds(3);
-        await using var store = await SqliteStores.StartAsync(null, file, lockTimeout: patience);
+        var maxWait = TimeSpan.FromSeconds(3);
+        await using var store = await SqliteStores.StartAsync(null, file, lockTimeout: maxWait);
         using var other = new Microsoft.Data.Sqlite.SqliteConnection($"Data Source={file}");
         other.Open();
         using var held = other.BeginTransaction(deferred: false);
@@ -136,7 +136,7 @@ public sealed class On_SQLite
 
         await Should.ThrowAsync<Microsoft.Data.Sqlite.SqliteException>(() => store.Units.ExecuteAsync(store.Effect("a"), Ct));
 
-        TimeProvider.System.GetElapsedTime(since).ShouldBeLessThan(1.7 * patience);
+        TimeProvider.System.GetElapsedTime(since).ShouldBeLessThan(1.7 * maxWait);
     }
 
     [Fact]

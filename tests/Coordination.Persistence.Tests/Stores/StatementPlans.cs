@@ -43,7 +43,7 @@ public sealed class On_large_tables_on_PostgreSQL
                 {
                     looked++;
                     statement.Plan.ShouldNotContain("Seq Scan on outbox", customMessage: shape.Name);
-                    MostRows(statement.Plan).ShouldBeLessThan(20_000, $"{shape.Name}: {statement.Plan}");
+                    MaxRows(statement.Plan).ShouldBeLessThan(20_000, $"{shape.Name}: {statement.Plan}");
                 }
             }
         }
@@ -110,12 +110,12 @@ public sealed class On_large_tables_on_PostgreSQL
         (await store.Get<RetentionSweep>().SweepAsync(Ct)).ShouldBeGreaterThan(Rows / 40);
         var sweep = plans.Take();
         sweep.ShouldContain(statement => statement.Plan.Contains("empty_inbox_bucket", StringComparison.Ordinal));
-        sweep.Max(statement => MostRows(statement.Plan)).ShouldBeLessThan(2_000);
+        sweep.Max(statement => MaxRows(statement.Plan)).ShouldBeLessThan(2_000);
         (await store.CountAsync("inbox")).ShouldBe((Rows / 30 * 30) + 1);
     }
 
     /// <summary>The most rows a node of the plan gave out or looked at in vain.</summary>
-    private static long MostRows(string plan) =>
+    private static long MaxRows(string plan) =>
         Regex
             .Matches(
                 plan,

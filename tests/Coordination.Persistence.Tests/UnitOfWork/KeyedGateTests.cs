@@ -10,12 +10,12 @@ public sealed class A_gate_of_rows
     [Fact]
     public async Task Whoever_gives_up_waiting_is_passed_over_and_never_holds_the_row()
     {
-        using var patience = new CancellationTokenSource();
+        using var maxWait = new CancellationTokenSource();
         await EnterAsync("first");
-        var second = gate.EnterAsync(Kind, id, "second", patience.Token);
+        var second = gate.EnterAsync(Kind, id, "second", maxWait.Token);
         var third = EnterAsync("third");
 
-        await patience.CancelAsync();
+        await maxWait.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(second);
         third.IsCompleted.ShouldBeFalse();
         gate.Exit(Kind, id, "first");

@@ -16,7 +16,7 @@ namespace Coordination.Sagas.Tests.Hosting;
 /// <summary>A host of ballots with scripted voters, on a store and transport of its own. Reads through the public views only.</summary>
 internal sealed class BallotHost : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private readonly IHost host;
 
     private BallotHost(IHost host, ScriptedVoters voters) => (this.host, Voters) = (host, voters);
@@ -47,7 +47,7 @@ internal sealed class BallotHost : IAsyncDisposable
         await built.Services.MigrateFromTemplateAsync();
         await built.StartAsync();
         var sender = built.Services.GetRequiredService<IOutboxSender>();
-        await Eventually.Until(() => Task.FromResult(sender.IsReady), Patience, "the bus is ready");
+        await Eventually.Until(() => Task.FromResult(sender.IsReady), MaxWait, "the bus is ready");
         return new BallotHost(built, voters);
     }
 
@@ -76,11 +76,7 @@ internal sealed class BallotHost : IAsyncDisposable
                 $"SELECT 1 FROM {Units.Dialect.Table("inbox")} WHERE message_id = @id",
                 ("id", await SendAsync(ballot, message), ColumnKind.Uuid)
             );
-            await Eventually.Until(
-                async () => (await Units.QueryAsync(handled, _ => true)).Count > 0,
-                Patience,
-                $"{message} to be handled"
-            );
+            await Eventually.Until(async () => (await Units.QueryAsync(handled, _ => true)).Count > 0, MaxWait, $"{message} to be handled");
         }
     }
 
@@ -110,7 +106,7 @@ internal sealed class BallotHost : IAsyncDisposable
         BallotView? seen = null;
         await Eventually.Until(
             async () => (seen = await FindAsync(ballot))?.Status == status,
-            Patience,
+            MaxWait,
             $"ballot {ballot} is {status}, not {seen?.Status}"
         );
         return seen!;

@@ -24,7 +24,7 @@ public abstract partial class HostedBallots
         var answered = await ReportAsync(disputed.BallotId, "review");
         await Eventually.Until(
             () => measured.Counts.Any(count => count.StartsWith("judged", StringComparison.Ordinal)),
-            Patience,
+            MaxWait,
             "the first report to be counted"
         );
         // An outcome counts once: what a second report did shows by the time the other ballots are over.
@@ -58,7 +58,7 @@ public abstract partial class HostedBallots
             "refused reason=EXPIRED type=CastVote: 1",
             "refused reason=IDEMPOTENCY_CONFLICT type=ReportOutcome: 1",
         ];
-        await Eventually.Until(() => measured.Total >= 13, Patience, "everything is counted");
+        await Eventually.Until(() => measured.Total >= 13, MaxWait, "everything is counted");
         measured.Counts.ShouldBe(expected);
         measured.Seconds("votes").ShouldBe([debated, unanimous], 1e-3);
         measured.Seconds("people").ShouldBe([answered], 1e-3);

@@ -23,8 +23,8 @@ public abstract partial class HostedBallots
         // A newer sender may say what this version does not know: it is skipped. One of this version may not: its message is parked, its turn is not used up.
         await host.SendAsync(ballot, Vote(ballot, "refund-a", "refund") with { Veto = objection }, Claims, minor: 99);
         await host.SendAsync(ballot, Vote(ballot, "refund-b", "refund"), Claims, minor: 0);
-        await Eventually.Until(async () => (await host.ParkedAsync()).Count == 1, Patience, "the vote of this version is parked");
-        await Eventually.Until(async () => await VotesTakenAsync(host, ballot) == 1, Patience, "the other is recorded");
+        await Eventually.Until(async () => (await host.ParkedAsync()).Count == 1, MaxWait, "the vote of this version is parked");
+        await Eventually.Until(async () => await VotesTakenAsync(host, ballot) == 1, MaxWait, "the other is recorded");
         (await host.ParkedAsync()).ShouldHaveSingleItem().Reason.ShouldBe(ReasonCode.UnknownField);
         (await host.FindAsync(ballot))!.Status.ShouldBe("voting");
         await host.SendAsync(ballot, Vote(ballot, "refund-b", "review"));

@@ -11,7 +11,7 @@ namespace Coordination.Sagas.Tests.Hosting;
 /// <summary>Ballots on a bus and a database: what the rules decided is stored, sent, shown and refused as it should.</summary>
 public abstract partial class HostedBallots
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     private protected abstract ValueTask<BallotHost> StartAsync(Action<ConsensusOptions> options);
 
@@ -59,7 +59,7 @@ public abstract partial class HostedBallots
         end.DecidedBy.ShouldBe("people");
         await Eventually.Until(
             async () => (await host.RecordAsync(ballot)).Count(l => l.Line.Contains("\"answer\"")) == 3,
-            Patience,
+            MaxWait,
             "all answers are recorded"
         );
         (await host.AuditAsync(ballot)).ShouldBeEmpty();
@@ -74,7 +74,7 @@ public abstract partial class HostedBallots
         host.Voters.Answer = request => request.Voter == "fraud-desk" ? null : ScriptedVoters.For(request, "refund", confidence: 0.7);
 
         var ballot = await host.OpenAsync(Ballot() with { Flags = ["fraud"] });
-        await Eventually.Until(async () => await VotesTakenAsync(host, ballot) == 2, Patience, "two have voted");
+        await Eventually.Until(async () => await VotesTakenAsync(host, ballot) == 2, MaxWait, "two have voted");
 
         (await host.RecordAsync(ballot)).ShouldBeEmpty();
         (await host.FindAsync(ballot))!.Status.ShouldBe("voting");
@@ -135,7 +135,7 @@ public abstract partial class HostedBallots
             }
         )
             await host.SendInTurnAsync(ballot, vote);
-        await Eventually.Until(async () => (await host.TreatmentsAsync(ballot)).Count == 6, Patience, "all votes are recorded");
+        await Eventually.Until(async () => (await host.TreatmentsAsync(ballot)).Count == 6, MaxWait, "all votes are recorded");
 
         (await host.TreatmentsAsync(ballot))
             .Order()
@@ -155,7 +155,7 @@ public abstract partial class HostedBallots
         await host.SendAsync(ballot, Vote(ballot, "fraud-desk", "review"));
         await Eventually.Until(
             async () => (await host.TreatmentsAsync(ballot)).Contains(VoteTreatment.Late),
-            Patience,
+            MaxWait,
             "the late vote is recorded"
         );
         var record = await host.RecordAsync(ballot);
@@ -170,7 +170,7 @@ public abstract partial class HostedBallots
         await using var host = await StartAsync(Refunds());
         var ballot = await host.OpenAsync(Ballot() with { Tier = "T3" });
 
-        await Eventually.Until(async () => (await host.RejectionsAsync(ballot)).Count == 1, Patience, "the ballot is refused");
+        await Eventually.Until(async () => (await host.RejectionsAsync(ballot)).Count == 1, MaxWait, "the ballot is refused");
         var (reason, problems) = (await host.RejectionsAsync(ballot))[0];
         reason.ShouldBe(ReasonCode.AdmissionDenied);
         problems.ShouldContain("tier T3 needs at least 4");
@@ -211,7 +211,7 @@ public abstract partial class HostedBallots
             ReportedBy = "accounting",
         };
         await host.SendInTurnAsync(ballot, report, report with { Right = "refund" });
-        await Eventually.Until(async () => (await VotersAsync(host)).Count > 0, Patience, "the outcome is counted");
+        await Eventually.Until(async () => (await VotersAsync(host)).Count > 0, MaxWait, "the outcome is counted");
         var next = await host.OpenAsync(Ballot());
         await host.UntilAsync(next, "decided");
 

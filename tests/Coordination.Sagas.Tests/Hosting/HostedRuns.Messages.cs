@@ -17,7 +17,7 @@ public abstract partial class HostedRuns
 
         var run = await host.SubmitAsync(Plans.Of(Plans.Step("a", "b"), Plans.Step("b", "a") with { AgentType = "nobody" }));
 
-        await Eventually.Until(async () => (await host.RejectionsAsync(run)).Count > 0, Patience, "the refusal is stored");
+        await Eventually.Until(async () => (await host.RejectionsAsync(run)).Count > 0, MaxWait, "the refusal is stored");
         var (_, problems) = (await host.RejectionsAsync(run)).ShouldHaveSingleItem();
         problems.ShouldContain(ReasonCode.PlanCycle);
         problems.ShouldContain("a -\\u003E b -\\u003E a");
@@ -61,7 +61,7 @@ public abstract partial class HostedRuns
         host.Agent.Answer = _ => null;
         var first = await host.SubmitAsync(Plans.Of(Plans.Step("a")), scope: "ticket/1");
         await host.UntilAsync(first, "running");
-        await Eventually.Until(() => !host.Agent.Seen.IsEmpty, Patience, "the agent is asked");
+        await Eventually.Until(() => !host.Agent.Seen.IsEmpty, MaxWait, "the agent is asked");
         await host.SendAsync(first, new CancelRun { RunId = first, RequestedBy = "person" });
         await host.UntilAsync(first, "cancelling");
 
@@ -69,7 +69,7 @@ public abstract partial class HostedRuns
         await Eventually.Until(
             async () =>
                 (await host.TimersAsync(second)).Count + (await host.Units.QueryAsync(Again(second), row => row.GetInt32(0))).Count > 0,
-            Patience,
+            MaxWait,
             "the submission waits for its turn"
         );
         await host.SendAsync(
@@ -129,7 +129,7 @@ public abstract partial class HostedRuns
         foreach (var run in runs)
             views.Add(await host.UntilAsync(run, "running"));
         views.Count(v => v.Joined is null).ShouldBe(1);
-        await Eventually.Until(() => !host.Agent.Seen.IsEmpty, Patience, "the agent is asked");
+        await Eventually.Until(() => !host.Agent.Seen.IsEmpty, MaxWait, "the agent is asked");
         host.Agent.Seen.Count.ShouldBe(1);
     }
 
@@ -143,13 +143,13 @@ public abstract partial class HostedRuns
         await host.UntilAsync(run, "running");
 
         await host.SubmitAsync(Plans.Of(Plans.Step("a")), run);
-        await Eventually.Until(async () => (await host.HistoryAsync(run)).Any(h => h.Event == "joined"), Patience, "it joined");
+        await Eventually.Until(async () => (await host.HistoryAsync(run)).Any(h => h.Event == "joined"), MaxWait, "it joined");
         await host.SubmitAsync(Plans.Of(Plans.Step("b")), run);
-        await Eventually.Until(async () => (await host.RejectionsAsync(run)).Count > 0, Patience, "the other plan is refused");
+        await Eventually.Until(async () => (await host.RejectionsAsync(run)).Count > 0, MaxWait, "the other plan is refused");
 
         (await host.RejectionsAsync(run)).ShouldHaveSingleItem().Reason.ShouldBe(ReasonCode.IdempotencyConflict);
         (await host.UntilAsync(run, "running")).Joined.ShouldBeNull();
-        await Eventually.Until(() => !host.Agent.Seen.IsEmpty, Patience, "the agent is asked");
+        await Eventually.Until(() => !host.Agent.Seen.IsEmpty, MaxWait, "the agent is asked");
         host.Agent.Seen.ShouldBe(["a"]);
     }
 
@@ -175,7 +175,7 @@ public abstract partial class HostedRuns
 
         await Eventually.Until(
             async () => (await host.HistoryAsync(run)).Any(h => h is { Event: "stale", Step: "a" }),
-            Patience,
+            MaxWait,
             "it is recorded"
         );
         (await host.StepsAsync(run)).Select(s => s.Status).ShouldBe(["dispatched", "pending"], ignoreOrder: true);
@@ -190,12 +190,12 @@ public abstract partial class HostedRuns
         var run = Guid.CreateVersion7();
 
         var cancel = await host.SendAsync(run, new CancelRun { RunId = run, RequestedBy = "person" });
-        await Eventually.Until(async () => await host.HasHandledAsync(cancel.MessageId), Patience, "the cancellation to have come");
+        await Eventually.Until(async () => await host.HasHandledAsync(cancel.MessageId), MaxWait, "the cancellation to have come");
         await host.SubmitAsync(Plans.Of(Plans.Step("endless")), run);
 
         await Eventually.Until(
             async () => (await host.FindAsync(run))?.Status is "cancelling" or "cancelled",
-            Patience,
+            MaxWait,
             "the run to be cancelled"
         );
         (await host.DeadLettersAsync(run)).ShouldBeEmpty();
@@ -210,7 +210,7 @@ public abstract partial class HostedRuns
 
         await host.SendAsync(run, new CancelRun { RunId = run, RequestedBy = "person" });
 
-        await Eventually.Until(async () => (await host.DeadLettersAsync(run)).Count > 0, Patience, "it is parked");
+        await Eventually.Until(async () => (await host.DeadLettersAsync(run)).Count > 0, MaxWait, "it is parked");
         var letter = (await host.DeadLettersAsync(run)).ShouldHaveSingleItem();
         letter.Reason.ShouldBe(ReasonCode.ContractInvalid);
         letter.Detail.ShouldBe($"There is no run {run}.");
@@ -235,7 +235,7 @@ public abstract partial class HostedRuns
             e => e with { Tenant = "other" }
         );
 
-        await Eventually.Until(async () => (await host.DeadLettersAsync(run)).Count > 0, Patience, "it is parked");
+        await Eventually.Until(async () => (await host.DeadLettersAsync(run)).Count > 0, MaxWait, "it is parked");
         (await host.FindAsync(run))!.Status.ShouldBe("running");
     }
 
@@ -256,7 +256,7 @@ public abstract partial class HostedRuns
             e => e with { HopsLeft = 2 }
         );
 
-        await Eventually.Until(async () => (await host.RejectionsAsync(run)).Count > 0, Patience, "it is refused");
+        await Eventually.Until(async () => (await host.RejectionsAsync(run)).Count > 0, MaxWait, "it is refused");
         (await host.RejectionsAsync(run)).ShouldHaveSingleItem().Reason.ShouldBe(ReasonCode.Expired);
     }
 }

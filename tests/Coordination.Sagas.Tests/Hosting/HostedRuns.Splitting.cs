@@ -18,7 +18,7 @@ public abstract partial class HostedRuns
         host.Agent.Answer = step => step.StepId == "s3" ? null : LongResult(step);
         var steps = Chain(12).Steps.Select(step => step with { Compensation = new CompensationPlan { AgentType = "worker" } });
         var run = await host.SubmitAsync(Plans.Of([.. steps]));
-        await Eventually.Until(() => Task.FromResult(host.Agent.Seen.Contains("s3")), Patience, "the fourth step");
+        await Eventually.Until(() => Task.FromResult(host.Agent.Seen.Contains("s3")), MaxWait, "the fourth step");
 
         (await host.StepsAsync(run))
             .Select(step => step.Status)

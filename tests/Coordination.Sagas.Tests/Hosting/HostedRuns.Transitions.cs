@@ -18,7 +18,7 @@ public abstract partial class HostedRuns
         using var connection = host.Machine.ConnectStateObserver(observer);
         host.Agent.Answer = step => step.StepId == "a" ? ScriptedAgent.Done(step) : null;
         var run = await host.SubmitAsync(Plans.Of(Plans.Undoable("a"), Plans.Step("b", "a")));
-        await Eventually.Until(() => host.Agent.Orders.Count == 2, Patience, "the second command", TestContext.Current.CancellationToken);
+        await Eventually.Until(() => host.Agent.Orders.Count == 2, MaxWait, "the second command", TestContext.Current.CancellationToken);
 
         await host.SendAsync(run, new CancelRun { RunId = run, RequestedBy = "ana" });
         await host.UntilAsync(run, "cancelling");
@@ -38,7 +38,7 @@ public abstract partial class HostedRuns
         using var connection = host.Machine.ConnectStateObserver(observer);
         host.Agent.Answer = _ => null;
         var run = await host.SubmitAsync(Plans.Of(Plans.Step("a")));
-        await Eventually.Until(() => !host.Agent.Orders.IsEmpty, Patience, "the command", TestContext.Current.CancellationToken);
+        await Eventually.Until(() => !host.Agent.Orders.IsEmpty, MaxWait, "the command", TestContext.Current.CancellationToken);
         // The rules complete a run that has this status but no cancellation.
         await host.Units.ExecuteAsync(
             new Statement($"UPDATE {host.Units.Dialect.Table("run")} SET status = 'Cancelling', version = version + 1"),

@@ -101,7 +101,7 @@ public abstract partial class HostedRuns
                 FairnessKey = key,
             };
             await host.SendAsync(id, submission);
-            await Eventually.Until(() => host.Agent.Orders.Any(order => order.Step.RunId == id), Patience, "the run's command");
+            await Eventually.Until(() => host.Agent.Orders.Any(order => order.Step.RunId == id), MaxWait, "the run's command");
             return id;
         }
     }

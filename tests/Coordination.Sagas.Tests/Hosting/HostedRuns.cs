@@ -13,7 +13,7 @@ public abstract partial class HostedRuns
 {
     private protected abstract ValueTask<RunHost> StartAsync(Action<RunsOptions>? options = null);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     [Fact]
     [Trait("req", "CTR-02")]
@@ -166,7 +166,7 @@ public abstract partial class HostedRuns
         var run = await host.SubmitAsync(Plans.Of(Plans.Step("a") with { TimeoutMs = 100, Retry = Plans.Attempts(1) }));
 
         (await host.UntilAsync(run, "failed")).Reason.ShouldBe(ReasonCode.DeadlineExceeded);
-        await Eventually.Until(() => Task.FromResult(!host.Agent.Stops.IsEmpty), Patience, "the agent is told");
+        await Eventually.Until(() => Task.FromResult(!host.Agent.Stops.IsEmpty), MaxWait, "the agent is told");
         host.Agent.Stops.ShouldHaveSingleItem().Force.ShouldBe(true);
     }
 
@@ -181,7 +181,7 @@ public abstract partial class HostedRuns
             runs.Add(await host.SubmitAsync(Plans.Of(Plans.Step("a"))));
         foreach (var run in runs)
             await host.UntilAsync(run, "running");
-        await Eventually.Until(() => host.Agent.Orders.Count == 4, Patience, "the first four orders");
+        await Eventually.Until(() => host.Agent.Orders.Count == 4, MaxWait, "the first four orders");
         var held = runs.Except(host.Agent.Orders.Select(order => order.Step.RunId)).First();
 
         await host.SendAsync(held, new CancelRun { RunId = held, RequestedBy = "person" });
@@ -253,7 +253,7 @@ public abstract partial class HostedRuns
         var run = await host.SubmitAsync(Plans.Of(Plans.Step("a")));
         await Eventually.Until(
             async () => await host.StepsAsync(run) is [{ Status: "input-wait", WaitingOn: "an answer to 'q': Which one?" }],
-            Patience,
+            MaxWait,
             "the step shows its question"
         );
 
@@ -278,7 +278,7 @@ public abstract partial class HostedRuns
         await using var host = await StartAsync();
         var plan = Plans.Of(Plans.Step("a") with { AgentType = "newcomer" });
         var run = await host.SubmitAsync(plan);
-        await Eventually.Until(async () => (await host.RejectionsAsync(run)).Count > 0, Patience, "nobody knows it yet");
+        await Eventually.Until(async () => (await host.RejectionsAsync(run)).Count > 0, MaxWait, "nobody knows it yet");
 
         await host.SendAsync(
             Guid.CreateVersion7(),
@@ -298,7 +298,7 @@ public abstract partial class HostedRuns
             async () =>
                 (await host.Units.QueryAsync(new Statement($"SELECT contracts FROM {sql.Table("coord_v1_agents")}"), r => r.GetString(0)))
                     is ["[\"newcomer.v1\"]"],
-            Patience,
+            MaxWait,
             "it is listed"
         );
 
@@ -306,7 +306,7 @@ public abstract partial class HostedRuns
 
         var undo = new CompensationPlan { AgentType = "newcomer" };
         var never = await host.SubmitAsync(Plans.Of(Plans.Undoable("a") with { Compensation = undo }));
-        await Eventually.Until(async () => (await host.RejectionsAsync(never)).Count > 0, Patience, "it is refused");
+        await Eventually.Until(async () => (await host.RejectionsAsync(never)).Count > 0, MaxWait, "it is refused");
         (await host.RejectionsAsync(never))[0].Problems.ShouldContain("cannot compensate");
     }
 

@@ -16,7 +16,7 @@ namespace Coordination.Sagas.Tests.Hosting;
 /// <summary>A host of runs with one scripted agent type, on a store and transport of its own. Reads through the public views only.</summary>
 internal sealed class RunHost : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private readonly IHost host;
 
     private RunHost(IHost host, ScriptedAgent agent) => (this.host, Agent) = (host, agent);
@@ -51,7 +51,7 @@ internal sealed class RunHost : IAsyncDisposable
         await built.Services.MigrateFromTemplateAsync();
         await built.StartAsync();
         var sender = built.Services.GetRequiredService<IOutboxSender>();
-        await Eventually.Until(() => Task.FromResult(sender.IsReady), Patience, "the bus is ready");
+        await Eventually.Until(() => Task.FromResult(sender.IsReady), MaxWait, "the bus is ready");
         return new RunHost(built, agent);
     }
 
@@ -88,7 +88,7 @@ internal sealed class RunHost : IAsyncDisposable
         RunView? seen = null;
         await Eventually.Until(
             async () => (seen = await FindAsync(run))?.Status == status,
-            Patience,
+            MaxWait,
             $"run {run} is {status}, not {seen?.Status}"
         );
         return seen!;

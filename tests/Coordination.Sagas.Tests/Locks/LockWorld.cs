@@ -14,7 +14,7 @@ namespace Coordination.Sagas.Tests.Locks;
 /// </summary>
 internal sealed class LockWorld(int seed, bool losesWakeUps)
 {
-    private const int MostRuns = 12;
+    private const int MaxRuns = 12;
     private static readonly string[] All = ["a", "b", "c"];
     private static readonly RunLimits Limits = new();
     private readonly Random random = new(seed);
@@ -183,7 +183,7 @@ internal sealed class LockWorld(int seed, bool losesWakeUps)
             return false;
         var (at, one) = Pick(ready);
         var (undo, isStopped) = (one.Status == StepStatus.Compensating, at.Stopped.Contains((one.Id, one.Attempt)));
-        if (!isStopped && (undo || at.State.Ending is null) && runs.Count < MostRuns && random.Next(4) == 0)
+        if (!isStopped && (undo || at.State.Ending is null) && runs.Count < MaxRuns && random.Next(4) == 0)
         {
             for (var parallel = 1 + random.Next(2); parallel > 0; parallel--)
                 await StartAsync(at, one.Id, undo);
@@ -287,7 +287,7 @@ internal sealed class LockWorld(int seed, bool losesWakeUps)
             Called = [.. runs.Where(child => child.Caller == run).Select(child => child.AsChild)],
         };
         await DecideAsync(run, facts => CheckedRules.Decide(before, message, facts), known, message is RunTimerDue { Kind: LockWake.Kind });
-        if (run.Caller is { } caller && RunDriver.TellsCaller(before, run.State, message))
+        if (run.Caller is { } caller && RunDriver.NotifiesCaller(before, run.State, message))
             messages.Add(
                 (
                     caller,

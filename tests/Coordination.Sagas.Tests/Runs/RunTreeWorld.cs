@@ -11,8 +11,8 @@ namespace Coordination.Sagas.Tests.Runs;
 /// </summary>
 internal sealed class RunTreeWorld
 {
-    private const int MostLevels = 3;
-    private const int MostRuns = 16;
+    private const int MaxLevels = 3;
+    private const int MaxRuns = 16;
     private readonly RunLimits limits = new() { UndoFor = TimeSpan.FromHours(2) };
     private readonly Queue<int> choices;
     private readonly List<Node> runs = [];
@@ -152,7 +152,7 @@ internal sealed class RunTreeWorld
         run.Take(CheckedRules.Start(submission, new RunContext(now, 0.5, limits) { Latest = caller?.State.DeadlineAt, Called = [] }));
         run.CallsOf = plan.Steps.ToDictionary(
             one => one.Id,
-            _ => depth < MostLevels && !isCalledToUndo && choices.Count > 0 ? Next(3) : 0,
+            _ => depth < MaxLevels && !isCalledToUndo && choices.Count > 0 ? Next(3) : 0,
             StringComparer.Ordinal
         );
         return run;
@@ -171,8 +171,8 @@ internal sealed class RunTreeWorld
         {
             // Some undo by calling a run.
             if (
-                at.Depth < MostLevels
-                && runs.Count < MostRuns
+                at.Depth < MaxLevels
+                && runs.Count < MaxRuns
                 && Next(4) == 0
                 && !runs.Exists(run => run.Caller == at && run.Step == id && run.IsCalledToUndo)
             )
@@ -219,7 +219,7 @@ internal sealed class RunTreeWorld
         runs.FindAll(called => called.Caller == run && called.Step == step && !called.IsCalledToUndo);
 
     private bool CallsMore(Node run, string step) =>
-        run.State.Status == RunStatus.Running && runs.Count < MostRuns && CallsOf(run, step).Count < run.CallsOf[step];
+        run.State.Status == RunStatus.Running && runs.Count < MaxRuns && CallsOf(run, step).Count < run.CallsOf[step];
 
     private void Undo(Node run, string step, int attempt)
     {
@@ -325,7 +325,7 @@ internal sealed class RunTreeWorld
                     break;
             }
         }
-        if (run.Caller is { } caller && RunDriver.TellsCaller(before, run.State, message))
+        if (run.Caller is { } caller && RunDriver.NotifiesCaller(before, run.State, message))
             messages.Add(
                 (
                     caller,

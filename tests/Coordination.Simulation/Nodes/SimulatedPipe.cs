@@ -11,7 +11,7 @@ namespace Coordination.Simulation;
 /// </summary>
 internal sealed class SimulatedPipe(Node node, Handling handle)
 {
-    private const int MostConflicts = 20;
+    private const int MaxConflicts = 20;
 
     public static IReceivePipeDispatcher Create(Node node, Handling handle) =>
         Payloads.Create<IReceivePipeDispatcher>(
@@ -57,7 +57,7 @@ internal sealed class SimulatedPipe(Node node, Handling handle)
             }
             catch (Exception e)
                 when (Coordination.Persistence.Faults.IsConflict(e)
-                        ? ++conflicts <= MostConflicts
+                        ? ++conflicts <= MaxConflicts
                         : Coordination.Persistence.Faults.IsDatabaseAway(e)
                 )
             {

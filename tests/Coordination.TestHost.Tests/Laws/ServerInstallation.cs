@@ -14,7 +14,7 @@ namespace Coordination.TestHost.Tests.Laws;
 /// <summary>A host on PostgreSQL and RabbitMQ, and an application whose agents and client have a team's login. No time is skipped.</summary>
 internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker, Uri teamBroker, string database) : Installation
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private static readonly string[] AgentTypes = [.. Enum.GetValues<Channel>().Select(Agents.TypeOf), .. PayoutAgents.Types];
 
     private readonly string password = Guid.NewGuid().ToString("N");
@@ -57,7 +57,7 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
     {
         try
         {
-            await Eventually.Until(isSettled, Patience, "all requests to end or wait", token);
+            await Eventually.Until(isSettled, MaxWait, "all requests to end or wait", token);
         }
         catch (TimeoutException)
         {
@@ -166,7 +166,7 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
             AddOperator(services);
         });
         await StartApplicationAsync();
-        await Eventually.Until(async () => !AgentTypes.Except(await Runs.GetAgentTypesAsync(Token)).Any(), Patience, "the agents", Token);
+        await Eventually.Until(async () => !AgentTypes.Except(await Runs.GetAgentTypesAsync(Token)).Any(), MaxWait, "the agents", Token);
     }
 
     private async Task StartApplicationAsync() =>

@@ -8,7 +8,7 @@ public sealed class The_inbox_of_people
 {
     private const string Split = "Pay Deny Review";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
     private static CancellationToken Token => Board.Token;
 
@@ -62,8 +62,8 @@ public sealed class The_inbox_of_people
         var inbox = board.Test.Services.GetRequiredService<PeopleInbox>();
         var (answered, cancelled) = (await board.Test.SubmitAsync("Pay Pay Pay"), await board.Test.SubmitAsync("Pay Pay Pay"));
         var (first, second) = (
-            (await inbox.WaitAsync(answered, Patience, null, Token))!,
-            (await inbox.WaitAsync(cancelled, Patience, null, Token))!
+            (await inbox.WaitAsync(answered, MaxWait, null, Token))!,
+            (await inbox.WaitAsync(cancelled, MaxWait, null, Token))!
         );
         await board.Test.Runs.CancelAsync(cancelled, "ben", cancellationToken: Token);
         await board.Test.RunToEndAsync(cancelled.RunId, Token);

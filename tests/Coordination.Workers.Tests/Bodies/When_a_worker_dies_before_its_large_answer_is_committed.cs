@@ -32,7 +32,7 @@ public sealed class When_a_worker_dies_before_its_large_answer_is_committed
                 Token
             );
         await dying.DeliverAsync(order);
-        await Eventually.Until(async () => (await PiecesAsync(heir, order.RunId)).Count == 4, WorkerNode.Patience, "the pieces", Token);
+        await Eventually.Until(async () => (await PiecesAsync(heir, order.RunId)).Count == 4, WorkerNode.MaxWait, "the pieces", Token);
         dying.Get<RunningAttempts>().All.Single().Stop(StopCause.LeaseLost);
         await Eventually.Until(
             async () =>
@@ -40,7 +40,7 @@ public sealed class When_a_worker_dies_before_its_large_answer_is_committed
                 await heir.Units.QueryAsync(new Statement(EndWhoWaits), row => row.GetBoolean(0), Token);
                 return dying.Get<RunningAttempts>().Count == 0;
             },
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             "the end of the first worker",
             Token
         );

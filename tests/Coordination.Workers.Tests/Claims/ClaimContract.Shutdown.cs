@@ -22,7 +22,7 @@ public abstract partial class ClaimContract
     [Fact]
     public async Task Shutdown_lets_an_agent_finish_within_the_grace_time()
     {
-        var node = await (await NodeAsync("a", o => o.ShutdownGrace = WorkerNode.Patience)).StartAsync();
+        var node = await (await NodeAsync("a", o => o.ShutdownGrace = WorkerNode.MaxWait)).StartAsync();
         var ends = new TaskCompletionSource();
         node.Script.Execute = (_, _, _) => ends.Task;
         var order = WorkerNode.Order("one");

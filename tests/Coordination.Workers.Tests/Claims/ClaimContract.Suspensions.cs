@@ -12,7 +12,7 @@ public abstract partial class ClaimContract
         var stop = await StoppedAsync(node, "everything");
         node.Script.Execute = (_, _, _) => throw SuspendSignal.ForStop(stop);
         // Its process has not heard of the end.
-        (await node.Get<StopStore>().EndAsync(stop.Id, "ada", Token)).ShouldBeTrue();
+        await EndStopAsync(node, stop);
         var order = WorkerNode.Order("one");
         await node.DeliverAsync(order);
         await Until(async () => (await node.ClaimAsync(order.RunId)).Owner is null, "the step to rest");
@@ -25,7 +25,7 @@ public abstract partial class ClaimContract
     public async Task A_step_goes_on_when_the_last_stop_that_held_it_is_over()
     {
         var node = await NodeAsync("a");
-        var (claims, stops) = (node.Get<ClaimStore>(), node.Get<StopStore>());
+        var claims = node.Get<ClaimStore>();
         var (all, own) = (await StoppedAsync(node, "everything"), await StoppedAsync(node, "agent:worker"));
         node.Script.Execute = (_, _, _) => throw SuspendSignal.ForStop(node.Script.Calls.Count == 1 ? all : own);
         var order = WorkerNode.Order("one");
@@ -34,13 +34,13 @@ public abstract partial class ClaimContract
         (await claims.WakeAsync(new WakeKey.Stop(null), 10, Token)).ShouldBe(0);
 
         // Nobody knows yet that the other one holds it, too.
-        await stops.EndAsync(all.Id, "ada", Token);
+        await EndStopAsync(node, all);
         (await claims.WakeAsync(new WakeKey.Stop(null), 10, Token)).ShouldBe(1);
         await Until(() => node.Get<ClaimRecovery>().RecoverOnceAsync(node.Agent, Token), "the step to be taken up again");
         await Until(async () => await node.ClaimAsync(order.RunId) is { Owner: null, Epoch: 2 }, "the step to rest again");
         (await claims.WakeAsync(new WakeKey.Stop(null), 10, Token)).ShouldBe(0);
 
-        await stops.EndAsync(own.Id, "ada", Token);
+        await EndStopAsync(node, own);
         (await claims.WakeAsync(new WakeKey.Stop(null), 10, Token)).ShouldBe(1);
     }
 
@@ -85,10 +85,21 @@ public abstract partial class ClaimContract
         (await claims.AvailableAsync([node.Agent], Token)).ShouldHaveSingleItem();
     }
 
+    private static async Task EndStopAsync(WorkerNode node, FleetStop stop)
+    {
+        await using var work = node.Get<Persistence.IUnitOfWorkFactory>().Create();
+        (await StopStore.EndAsync(work, stop.Id, "ada", Token)).ShouldBeTrue();
+        await work.CommitAsync(Token);
+    }
+
     private static async Task<FleetStop> StoppedAsync(WorkerNode node, string place)
     {
         var id = Guid.NewGuid();
-        await node.Get<StopStore>().AddAsync(id, place, runId: null, "ada", note: null, length: null, Token);
+        await using (var work = node.Get<Persistence.IUnitOfWorkFactory>().Create())
+        {
+            await StopStore.AddAsync(work, id, place, runId: null, "ada", note: null, length: null, Token);
+            await work.CommitAsync(Token);
+        }
         await node.Get<KnownStops>().RefreshAsync(TimeSpan.Zero, Token);
         return node.Get<KnownStops>().Stops.Single(stop => stop.Id == id);
     }

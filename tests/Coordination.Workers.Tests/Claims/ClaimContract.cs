@@ -45,9 +45,9 @@ public abstract partial class ClaimContract : IAsyncLifetime
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    private static Task Until(Func<bool> condition, string what) => Eventually.Until(condition, WorkerNode.Patience, what);
+    private static Task Until(Func<bool> condition, string what) => Eventually.Until(condition, WorkerNode.MaxWait, what);
 
-    private static Task Until(Func<Task<bool>> condition, string what) => Eventually.Until(condition, WorkerNode.Patience, what);
+    private static Task Until(Func<Task<bool>> condition, string what) => Eventually.Until(condition, WorkerNode.MaxWait, what);
 
     [Fact, Trait("req", "STA-09")]
     public async Task A_step_is_claimed_executed_and_answered_once()
@@ -221,7 +221,7 @@ public abstract partial class ClaimContract : IAsyncLifetime
         await zombie.ExpireLeasesAsync();
         await heir.AnswerAsync<StepCompleted>(order.RunId);
         wakes.SetResult();
-        await stopped.Task.WaitAsync(WorkerNode.Patience, Token);
+        await stopped.Task.WaitAsync(WorkerNode.MaxWait, Token);
         (await heir.ProgressAsync(order.RunId)).ShouldNotContain(report => report.Note == "half");
     }
 
@@ -241,7 +241,7 @@ public abstract partial class ClaimContract : IAsyncLifetime
         await node.DeliverAsync(order);
         await Until(() => !node.Script.Calls.IsEmpty, "the agent to start");
         clock.Advance(WorkerNode.Lease - TimeSpan.FromSeconds(5));
-        var stopped = await stoppedAt.Task.WaitAsync(WorkerNode.Patience, Token);
+        var stopped = await stoppedAt.Task.WaitAsync(WorkerNode.MaxWait, Token);
         var expires = await node.Units.QueryAsync(
             new Statement(
                 $"SELECT expires_at FROM {node.Units.Dialect.Table("step_claim")} WHERE run_id = @run",
@@ -569,7 +569,7 @@ public abstract partial class ClaimContract : IAsyncLifetime
             else
             {
                 await Until(() => victim.Get<ClaimRecovery>().RecoverOnceAsync(victim.Agent, Token), "the claim to be taken over")
-                    .WaitAsync(WorkerNode.Patience, Token);
+                    .WaitAsync(WorkerNode.MaxWait, Token);
             }
 
             await victim.ExpireLeasesAsync();

@@ -31,5 +31,5 @@ internal sealed class LeaseClock() : FakeTimeProvider(System.GetUtcNow())
     }
 
     private Task ScheduledAsync() =>
-        Eventually.Until(() => Volatile.Read(ref scheduled) > fired, WorkerNode.Patience, "the next renewal to be scheduled");
+        Eventually.Until(() => Volatile.Read(ref scheduled) > fired, WorkerNode.MaxWait, "the next renewal to be scheduled");
 }

@@ -56,7 +56,7 @@ public sealed class Claims_on_PostgreSQL : ClaimContract
         node.Script.Execute = Script.Forever;
         await node.DeliverAsync(WorkerNode.Order("one"));
         await node.DeliverAsync(WorkerNode.Order("two"));
-        await Eventually.Until(() => node.Get<RunningAttempts>().Count == 2, WorkerNode.Patience, "both to run", ct);
+        await Eventually.Until(() => node.Get<RunningAttempts>().Count == 2, WorkerNode.MaxWait, "both to run", ct);
         Guid[] ids = [.. node.Get<RunningAttempts>().All.Select(attempt => attempt.Claim.Id).Order()];
         var (first, second) = other ? (ids[1], ids[0]) : (ids[0], ids[1]);
         await using var journal = node.Units.Create();
@@ -69,8 +69,8 @@ public sealed class Claims_on_PostgreSQL : ClaimContract
 
         await HoldAsync(first);
         (await node.Get<ClaimStore>().RenewUnlockedAsync(ids, ct)).ShouldHaveSingleItem().Id.ShouldBe(second);
-        var renewing = node.Get<ClaimStore>().TryRenewAsync(first, WorkerNode.Patience, ct);
-        await Eventually.Until(async () => await WaitingAsync(node) == 1, WorkerNode.Patience, "the renewal to wait", ct);
+        var renewing = node.Get<ClaimStore>().TryRenewAsync(first, WorkerNode.MaxWait, ct);
+        await Eventually.Until(async () => await WaitingAsync(node) == 1, WorkerNode.MaxWait, "the renewal to wait", ct);
         await HoldAsync(second);
         await journal.CommitAsync(ct);
 
@@ -88,16 +88,16 @@ public sealed class Claims_on_PostgreSQL : ClaimContract
         var (first, second) = (WorkerNode.Order("one"), WorkerNode.Order("two"));
 
         await node.DeliverAsync(first);
-        await Eventually.Until(async () => await WaitingAsync(node) == 1, WorkerNode.Patience, "the first reply to wait", ct);
+        await Eventually.Until(async () => await WaitingAsync(node) == 1, WorkerNode.MaxWait, "the first reply to wait", ct);
         slots.Free.ShouldBe(1);
         await node.DeliverAsync(second);
-        await Eventually.Until(async () => await WaitingAsync(node) == 2, WorkerNode.Patience, "the second reply to wait", ct);
+        await Eventually.Until(async () => await WaitingAsync(node) == 2, WorkerNode.MaxWait, "the second reply to wait", ct);
         slots.Free.ShouldBe(0);
         await blocker.CommitAsync(ct);
 
         await node.AnswerAsync<StepCompleted>(first.RunId);
         await node.AnswerAsync<StepCompleted>(second.RunId);
-        await Eventually.Until(() => node.Get<RunningAttempts>().Count == 0 && slots.Free == 1, WorkerNode.Patience, "a free slot", ct);
+        await Eventually.Until(() => node.Get<RunningAttempts>().Count == 0 && slots.Free == 1, WorkerNode.MaxWait, "a free slot", ct);
     }
 
     private static async Task<long> WaitingAsync(WorkerNode node) =>

@@ -12,7 +12,7 @@ namespace Coordination.Workers.Tests;
 /// </summary>
 internal sealed class WorkerNode : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
 
     /// <summary>Outlasts every test. A lease ends through <see cref="ExpireLeasesAsync"/> or a <see cref="LeaseClock"/>.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromMinutes(5);
@@ -178,7 +178,7 @@ internal sealed class WorkerNode : IAsyncDisposable
         IReadOnlyList<object> answers = [];
         await Coordination.Testing.Eventually.Until(
             async () => (answers = await AnswersAsync(runId)).Count > 0,
-            Patience,
+            MaxWait,
             "an answer of the worker"
         );
         return answers.ShouldHaveSingleItem().ShouldBeOfType<T>();

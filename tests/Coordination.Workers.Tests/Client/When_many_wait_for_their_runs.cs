@@ -60,7 +60,7 @@ public sealed class When_many_wait_for_their_runs
         await Eventually.Until(() => database.Questions == 1, TimeSpan.FromSeconds(20), "the first question", ct);
 
         database.Over = [run];
-        here.Tell(run);
+        here.Notify(run);
 
         (await waiting.WaitAsync(TimeSpan.FromSeconds(20), ct))!.RunId.ShouldBe(run);
     }

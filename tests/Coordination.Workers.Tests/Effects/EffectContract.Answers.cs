@@ -24,7 +24,7 @@ public abstract partial class EffectContract
         await node.DeliverAsync(Again(first, question: "approve", answer: "yes"));
         await Eventually.Until(
             async () => (await node.AnswersAsync(first.RunId)).OfType<StepCompleted>().Any(),
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             "the second answer"
         );
         ids[1].ShouldBe(ids[0]);
@@ -60,7 +60,7 @@ public abstract partial class EffectContract
         };
         var first = WorkerNode.Order("one");
         await node.DeliverAsync(first);
-        await Eventually.Until(async () => (await node.AnswersAsync(first.RunId)).Count > 0, WorkerNode.Patience, "an answer");
+        await Eventually.Until(async () => (await node.AnswersAsync(first.RunId)).Count > 0, WorkerNode.MaxWait, "an answer");
         (await node.AnswersAsync(first.RunId)).Single().ShouldBeOfType<InputRequired>();
     }
 
@@ -87,7 +87,7 @@ public abstract partial class EffectContract
             await node.DeliverAsync(Again(step, ++attempt, question.QuestionId, wrong));
             await Eventually.Until(
                 async () => (await node.AnswersAsync(step.RunId)).Count == attempt,
-                WorkerNode.Patience,
+                WorkerNode.MaxWait,
                 $"answer {attempt}"
             );
             (await node.AnswersAsync(step.RunId))[^1]
@@ -98,7 +98,7 @@ public abstract partial class EffectContract
         await node.DeliverAsync(Again(step, ++attempt, question.QuestionId, new { verdict = "happened", result = new { number = 9 } }));
         await Eventually.Until(
             async () => (await node.AnswersAsync(step.RunId)).OfType<StepCompleted>().Any(),
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             "the right answer to be taken"
         );
         sink.Calls.Count.ShouldBe(1);

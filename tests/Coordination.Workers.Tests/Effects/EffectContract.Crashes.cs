@@ -39,7 +39,7 @@ public abstract partial class EffectContract
         }
 
         var (_, wake) = await DyingAsync(step, context => EffectsAsync(context, 7));
-        await Eventually.Until(() => Volatile.Read(ref made) == 7, WorkerNode.Patience, "seven effects");
+        await Eventually.Until(() => Volatile.Read(ref made) == 7, WorkerNode.MaxWait, "seven effects");
         var heir = await NodeAsync("heir");
         await heir.ExpireLeasesAsync();
         var expired = TimeProvider.System.GetTimestamp();
@@ -76,7 +76,7 @@ public abstract partial class EffectContract
         await heir.StartAsync();
         await heir.AnswerAsync<StepCompleted>(step.RunId);
         wake.SetResult();
-        await Eventually.Until(() => refused is not null, WorkerNode.Patience, "the refusal");
+        await Eventually.Until(() => refused is not null, WorkerNode.MaxWait, "the refusal");
         sink.Calls.Count.ShouldBe(1);
         (await JournalAsync(heir, step.RunId)).ShouldAllBe(record => record.Worker.StartsWith("heir"));
     }
@@ -138,7 +138,7 @@ public abstract partial class EffectContract
         await node.DeliverAsync(Again(step));
         await node.AnswerAsync<StepCompleted>(step.RunId);
         wake.SetResult();
-        await Eventually.Until(() => refused is not null, WorkerNode.Patience, "the refusal");
+        await Eventually.Until(() => refused is not null, WorkerNode.MaxWait, "the refusal");
         sink.Calls.Count.ShouldBe(1);
     }
 
@@ -208,7 +208,7 @@ public abstract partial class EffectContract
         ends.SetResult();
         await Eventually.Until(
             async () => (await effects.ListAsync(step.RunId, cancellationToken: ct)) is [{ Status: "succeeded" }],
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             "the end of the call to be written down",
             ct
         );
@@ -234,7 +234,7 @@ public abstract partial class EffectContract
             $"SELECT 1 FROM {other.Units.Dialect.Table("step_claim")} WHERE needs_definition = 'v1' AND state = 'open' AND owner IS NULL";
         await Eventually.Until(
             async () => (await other.Units.QueryAsync(new Statement(left), row => row.GetInt32(0))).Count == 1,
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             "the step to be left"
         );
         other.Script.Calls.ShouldBeEmpty();
@@ -250,7 +250,7 @@ public abstract partial class EffectContract
         await knows.StartAsync();
         await Eventually.Until(
             async () => (await knows.AnswersAsync(step.RunId)).OfType<StepCompleted>().Any(),
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             "a definition that can go on from the old one"
         );
     }
@@ -277,7 +277,7 @@ public abstract partial class EffectContract
             await node.DeliverAsync(Again(step, attempt));
             await Eventually.Until(
                 async () => (await node.AnswersAsync(step.RunId)).Count == attempt,
-                WorkerNode.Patience,
+                WorkerNode.MaxWait,
                 $"answer {attempt}"
             );
         }
@@ -349,7 +349,7 @@ public abstract partial class EffectContract
             );
             await Eventually.Until(
                 async () => (await node.AnswersAsync(step.RunId)).Count == attempt,
-                WorkerNode.Patience,
+                WorkerNode.MaxWait,
                 $"answer {attempt}"
             );
         }

@@ -164,7 +164,7 @@ public abstract partial class EffectContract
         await node.DeliverAsync(step);
         await node.AnswerAsync<StepFailed>(step.RunId);
         await node.DeliverAsync(Again(step));
-        await Eventually.Until(async () => (await node.AnswersAsync(step.RunId)).Count == 2, WorkerNode.Patience, "the second answer");
+        await Eventually.Until(async () => (await node.AnswersAsync(step.RunId)).Count == 2, WorkerNode.MaxWait, "the second answer");
         (await node.AnswersAsync(step.RunId))[1].ShouldBeOfType<StepCompleted>();
         (sink.Calls.Count, sink.AllDone).ShouldBe((2, 1));
         (await UsesAsync(node)).ShouldHaveSingleItem().ShouldBe((token.BallotId, sink.Calls.First().Key, step.RunId, "step"));
@@ -205,7 +205,7 @@ public abstract partial class EffectContract
         var answers = new List<object>();
         foreach (var step in steps)
         {
-            await Eventually.Until(async () => (await pair[0].AnswersAsync(step.RunId)).Count == 1, WorkerNode.Patience, "an answer");
+            await Eventually.Until(async () => (await pair[0].AnswersAsync(step.RunId)).Count == 1, WorkerNode.MaxWait, "an answer");
             answers.Add((await pair[0].AnswersAsync(step.RunId))[0]);
         }
 
@@ -277,7 +277,7 @@ public abstract partial class EffectContract
         var token = await DecideAsync(dead);
         dead.Script.Execute = (_, context, _) => context.Effect(Payout, Decided, sink.CallAsync, decision: token);
         await dead.DeliverAsync(step);
-        await called.Task.WaitAsync(WorkerNode.Patience, Token);
+        await called.Task.WaitAsync(WorkerNode.MaxWait, Token);
         var uses = await UsesAsync(dead);
         // What allowed the call is history now: going on asks for nothing anew.
         await dead.Units.ExecuteAsync(new Statement($"DELETE FROM {dead.Units.Dialect.Table("ballot_decision")}"), Token);
@@ -306,7 +306,7 @@ public abstract partial class EffectContract
         await node.AnswerAsync<StepFailed>(step.RunId);
         token = await DecideAsync(node);
         await node.DeliverAsync(Again(step));
-        await Eventually.Until(async () => (await node.AnswersAsync(step.RunId)).Count == 2, WorkerNode.Patience, "the second answer");
+        await Eventually.Until(async () => (await node.AnswersAsync(step.RunId)).Count == 2, WorkerNode.MaxWait, "the second answer");
         (await node.AnswersAsync(step.RunId))[1].ShouldBeOfType<StepCompleted>();
         JournalChain.Fault(await WholeJournalAsync(node, step.RunId)).ShouldBeNull();
     }

@@ -103,7 +103,7 @@ public abstract partial class EffectContract
             job.Name == "waits" ? context.Effect(Refund, new { order = 7 }, sink.CallAsync) : Task.CompletedTask;
         var (waits, quick) = (WorkerNode.Order("waits"), WorkerNode.Order("quick"));
         await node.DeliverAsync(waits);
-        await Eventually.Until(async () => (await node.ProgressAsync(waits.RunId)).Count > 0, WorkerNode.Patience, "the note", Token);
+        await Eventually.Until(async () => (await node.ProgressAsync(waits.RunId)).Count > 0, WorkerNode.MaxWait, "the note", Token);
         sink.Calls.Count.ShouldBe(1);
 
         await node.DeliverAsync(quick);
@@ -240,7 +240,7 @@ public abstract partial class EffectContract
             {
                 await Eventually.Until(
                     () => context.Deadline - TimeProvider.System.GetUtcNow() < TimeSpan.FromMilliseconds(100),
-                    WorkerNode.Patience,
+                    WorkerNode.MaxWait,
                     "the end to be near",
                     token
                 );
@@ -315,18 +315,13 @@ public abstract partial class EffectContract
                 // On a slow machine, no step would get past its refused call within the pause.
                 await Eventually.Until(
                     () => pause >= 10 || ends.Keys.Count(call => call.Run == step.RunId) > Refused,
-                    WorkerNode.Patience,
+                    WorkerNode.MaxWait,
                     "the refused call",
                     token
                 );
                 await Task.Delay(pause, token);
                 await CancelAsync(node, step);
-                await Eventually.Until(
-                    async () => (await node.AnswersAsync(step.RunId)).Count > 0,
-                    WorkerNode.Patience,
-                    "an answer",
-                    token
-                );
+                await Eventually.Until(async () => (await node.AnswersAsync(step.RunId)).Count > 0, WorkerNode.MaxWait, "an answer", token);
                 (await new EffectClient(node.Units).ListAsync(step.RunId, cancellationToken: token))
                     .Select(effect => (effect.Key, effect.Summary))
                     .ShouldBe(ends.Where(end => end.Key.Run == step.RunId).Select(end => (end.Key.Key, end.Value)), ignoreOrder: true);
@@ -344,7 +339,7 @@ public abstract partial class EffectContract
         node.Script.Execute = (_, context, _) => context.Effect(Mail, new { order = 7 }, sink.CallAsync);
         var step = WorkerNode.Order("one");
         await node.DeliverAsync(step);
-        await Eventually.Until(() => sink.Calls.Count == 1, WorkerNode.Patience, "the call", Token);
+        await Eventually.Until(() => sink.Calls.Count == 1, WorkerNode.MaxWait, "the call", Token);
         await CancelAsync(node, step);
         var failed = await node.AnswerAsync<StepFailed>(step.RunId);
         (failed.Class, failed.Reason).ShouldBe((FailureClass.Cancelled, ReasonCode.InDoubt));
@@ -414,7 +409,7 @@ public abstract partial class EffectContract
         await node.DeliverAsync(step);
         await Eventually.Until(
             async () => (await node.AnswersAsync(step.RunId)).OfType<StepCompleted>().Count() == 2,
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             "the second answer"
         );
         sink.Calls.Count.ShouldBe(1);

@@ -134,7 +134,7 @@ public abstract partial class EffectContract : IAsyncLifetime
         await node.DeliverAsync(Again(first));
         await Eventually.Until(
             async () => (await node.AnswersAsync(first.RunId)).OfType<StepCompleted>().Any(),
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             "the second answer"
         );
         results.ShouldBe([101, 101]);
@@ -219,7 +219,7 @@ public abstract partial class EffectContract : IAsyncLifetime
         {
             await Eventually.Until(
                 async () => (await node.AnswersAsync(run)).OfType<StepCompleted>().Count() == steps.Length / runs.Length,
-                WorkerNode.Patience,
+                WorkerNode.MaxWait,
                 "the run's steps to be completed"
             );
             var journal = await JournalAsync(node, run);
@@ -257,7 +257,7 @@ public abstract partial class EffectContract : IAsyncLifetime
         await node.DeliverAsync(Again(step));
         await Eventually.Until(
             async () => (await node.AnswersAsync(step.RunId)).OfType<InputRequired>().Count() == 2,
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             "the question again"
         );
         sink.Calls.Count.ShouldBe(1);
@@ -277,7 +277,7 @@ public abstract partial class EffectContract : IAsyncLifetime
         );
         await Eventually.Until(
             async () => (await node.AnswersAsync(step.RunId)).Any(answer => answer.GetType() == then),
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             then.Name
         );
         sink.Calls.Count.ShouldBe(1 + moreCalls);
@@ -308,7 +308,7 @@ public abstract partial class EffectContract : IAsyncLifetime
             await node.DeliverAsync(Again(step, attempt));
             await Eventually.Until(
                 async () => (await node.AnswersAsync(step.RunId)).Count == attempt,
-                WorkerNode.Patience,
+                WorkerNode.MaxWait,
                 $"answer {attempt}"
             );
         }
@@ -397,7 +397,7 @@ public abstract partial class EffectContract : IAsyncLifetime
         await node.DeliverAsync(first);
         await Eventually.Until(
             async () => (await node.Get<EffectClient>().ListAsync(first.RunId, "retryable", cancellationToken: Token)).Count == 1,
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             "the refusal to be written down"
         );
 

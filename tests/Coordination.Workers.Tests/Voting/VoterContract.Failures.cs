@@ -229,7 +229,7 @@ public abstract partial class VoterContract
         await VoteOfAsync(node, failing);
         await Eventually.Until(
             () => seen.Count(line => line.Contains("ended step", StringComparison.Ordinal)) == 3,
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             "the last line",
             Token
         );

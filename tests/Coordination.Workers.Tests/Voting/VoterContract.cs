@@ -74,7 +74,7 @@ public abstract partial class VoterContract : IAsyncLifetime
         IReadOnlyList<object> said = [];
         await Eventually.Until(
             async () => (said = await node.SaidAsync(request.BallotId, Wire.BallotsEndpoint)).Count > 0,
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             "a vote",
             Token
         );
@@ -158,7 +158,7 @@ public abstract partial class VoterContract : IAsyncLifetime
         await node.DeliverAsync(VoteCommand.From(Request(first.BallotId, round: 2)));
         await Eventually.Until(
             async () => (await node.SaidAsync(first.BallotId, Wire.BallotsEndpoint)).Count == 2,
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             "the second round",
             Token
         );
@@ -179,7 +179,7 @@ public abstract partial class VoterContract : IAsyncLifetime
         await node.DeliverAsync(VoteCommand.From(request));
         await Eventually.Until(
             async () => (await node.SaidAsync(request.BallotId, Wire.BallotsEndpoint)).Count == 2,
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             "the repetition",
             Token
         );
@@ -201,7 +201,7 @@ public abstract partial class VoterContract : IAsyncLifetime
         IReadOnlyList<object> said = [];
         await Eventually.Until(
             async () => (said = await node.SaidAsync(ballotId, Wire.BallotsEndpoint)).Count == 2,
-            WorkerNode.Patience,
+            WorkerNode.MaxWait,
             "both votes",
             Token
         );
@@ -252,14 +252,14 @@ public abstract partial class VoterContract : IAsyncLifetime
             return answer;
         };
         await dead.DeliverAsync(VoteCommand.From(request));
-        await asked.Task.WaitAsync(WorkerNode.Patience, Token);
+        await asked.Task.WaitAsync(WorkerNode.MaxWait, Token);
         await dead.ExpireLeasesAsync();
         var heir = await NodeAsync("heir");
         heir.Script.Vote = (_, context, _) => AnswerAsync(context);
         await heir.StartAsync();
         (await VoteOfAsync(heir, request)).Rationale.ShouldBe("ok 1");
         wake.SetResult();
-        await Eventually.Until(() => dead.Fenced == 1, WorkerNode.Patience, "the dead one to be fenced", Token);
+        await Eventually.Until(() => dead.Fenced == 1, WorkerNode.MaxWait, "the dead one to be fenced", Token);
         await VoteOfAsync(heir, request);
         (model.Prompts.Count, reads).ShouldBe((1, 1));
     }
@@ -277,7 +277,7 @@ public abstract partial class VoterContract : IAsyncLifetime
         };
         var request = Request();
         await node.DeliverAsync(VoteCommand.From(request));
-        await begun.Task.WaitAsync(WorkerNode.Patience, Token);
+        await begun.Task.WaitAsync(WorkerNode.MaxWait, Token);
         await node.ShutDownAsync();
         (await node.SaidAsync(request.BallotId, Wire.BallotsEndpoint)).ShouldBeEmpty();
         (await node.ClaimAsync(request.BallotId)).ShouldBe(("open", null, 1));

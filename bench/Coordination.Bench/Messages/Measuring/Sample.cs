@@ -44,9 +44,9 @@ internal sealed record Sample
     public IReadOnlyList<LogCost>? Log { get; init; }
 
     /// <summary>Other work may have this share of the processors in a window.</summary>
-    public const double MostOtherWork = 0.12;
+    public const double MaxOtherWork = 0.12;
 
-    public bool IsDisturbed => OtherWork > MostOtherWork;
+    public bool IsDisturbed => OtherWork > MaxOtherWork;
 
     public double PerSecond => Count / Seconds;
 

@@ -6,16 +6,16 @@ namespace Coordination.Bench.Messages.Raw;
 /// Takes what has arrived, never waits for more, commits it, hands the follow-ups to the publisher and acknowledges. The
 /// acknowledgement need not wait for the confirm: from the commit on the outbox row stands for the follow-up.
 /// </summary>
-internal sealed class Lane(Intake intake, IHandler handler, int mostAtOnce, ConfirmPublisher publisher)
+internal sealed class Lane(Intake intake, IHandler handler, int maxAtOnce, ConfirmPublisher publisher)
 {
     public async Task RunAsync(NpgsqlConnection connection, CancellationToken ct)
     {
         using var disposed = handler;
         await handler.PrepareAsync(connection, ct);
-        var batch = new List<Incoming>(mostAtOnce);
+        var batch = new List<Incoming>(maxAtOnce);
         while (await intake.Arrived.WaitToReadAsync(ct))
         {
-            while (batch.Count < mostAtOnce && intake.Arrived.TryRead(out var message))
+            while (batch.Count < maxAtOnce && intake.Arrived.TryRead(out var message))
                 batch.Add(message);
             if (batch.Count == 0)
                 continue; // Another lane of the same intake was quicker.

@@ -10,7 +10,7 @@ namespace Coordination.Bench.Messages.Raw;
 /// </summary>
 internal sealed class OutboxDeleter(NpgsqlConnection connection)
 {
-    private const int MostAtOnce = 2_000;
+    private const int MaxAtOnce = 2_000;
     private readonly Channel<Guid> done = Channel.CreateUnbounded<Guid>(new UnboundedChannelOptions { SingleReader = true });
 
     public void Delete(Outgoing message) => done.Writer.TryWrite(message.Id);
@@ -23,11 +23,11 @@ internal sealed class OutboxDeleter(NpgsqlConnection connection)
         var ids = new NpgsqlParameter<Guid[]> { NpgsqlDbType = NpgsqlDbType.Array | NpgsqlDbType.Uuid, TypedValue = [] };
         command.Parameters.Add(ids);
         await command.PrepareAsync(ct);
-        var batch = new List<Guid>(MostAtOnce);
+        var batch = new List<Guid>(MaxAtOnce);
         while (await done.Reader.WaitToReadAsync(ct))
         {
             await Task.Delay(RawSettings.DeleteLinger, ct);
-            while (batch.Count < MostAtOnce && done.Reader.TryRead(out var id))
+            while (batch.Count < MaxAtOnce && done.Reader.TryRead(out var id))
                 batch.Add(id);
             ids.TypedValue = [.. batch];
             await command.ExecuteNonQueryAsync(ct);

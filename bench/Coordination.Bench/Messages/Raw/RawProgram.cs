@@ -45,9 +45,9 @@ internal static class RawProgram
                     shared = await Intake.OpenAsync(connection, queue, RawSettings.Prefetch, ct);
                     running.Add(shared.AcknowledgeAsync(ct));
                 }
-                var mostAtOnce = batched ? RawSettings.MostInBatch : 1;
+                var maxAtOnce = batched ? RawSettings.MaxInBatch : 1;
                 var own = await database.OpenConnectionAsync(ct);
-                running.Add(new Lane(shared, handler(), mostAtOnce, publisher).RunAsync(own, ct));
+                running.Add(new Lane(shared, handler(), maxAtOnce, publisher).RunAsync(own, ct));
             }
         }
     }

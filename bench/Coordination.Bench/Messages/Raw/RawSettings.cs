@@ -13,7 +13,7 @@ internal static class RawSettings
     public static int BatchedLanes { get; } = Tuning.Read("BENCH_BATCHED_LANES", 1);
 
     /// <summary>Messages in one transaction of a batching lane.</summary>
-    public static int MostInBatch { get; } = Tuning.Read("BENCH_BATCH", 256);
+    public static int MaxInBatch { get; } = Tuning.Read("BENCH_BATCH", 256);
 
     /// <summary>Messages the broker sends ahead to one consumer.</summary>
     public static ushort Prefetch { get; } = (ushort)Tuning.Read("BENCH_PREFETCH", 512);

@@ -49,7 +49,7 @@ internal static class Page
         var disturbed = windows.Count(window => window.IsDisturbed);
         text.AppendLine($"* other work on the machine used {Percentile.Of(shares, 0.5):P0} of the processors (median of the windows)");
         text.AppendLine(
-            $"* it used more than {Sample.MostOtherWork:P0} in {disturbed} of {windows.Count} windows, which are left out where others are left"
+            $"* it used more than {Sample.MaxOtherWork:P0} in {disturbed} of {windows.Count} windows, which are left out where others are left"
         );
     }
 

@@ -7,7 +7,7 @@ namespace Coordination.Operations;
 internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditTrail audit)
 {
     /// <summary>A ballot of 100 voters with two rounds of debate, and every vote sent three times.</summary>
-    private const int MostLines = 1_000;
+    private const int MaxLines = 1_000;
 
     private static readonly IReadOnlyDictionary<string, string> None = new Dictionary<string, string>(StringComparer.Ordinal);
 
@@ -47,7 +47,7 @@ internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditT
                 : throw Refusal.NotFound($"There is no ballot {id}.");
         if (ballot.Status == "voting")
             return await SealedAsync(ballot, viewer, cancellationToken);
-        var (lines, last) = await ballots.RecordAsync(id, MostLines + 1, cancellationToken);
+        var (lines, last) = await ballots.RecordAsync(id, MaxLines + 1, cancellationToken);
         if (Parse(lines) is not [{ Opening: { } opening }, ..] record)
             return Show(
                 ballot,
@@ -74,8 +74,8 @@ internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditT
             _ =>
                 (
                     new BallotAnalysis(opening, [.. record.Take(known)]),
-                    lines.Count > MostLines
-                        ? $"The record has more than {MostLines} lines. Verify it with `{PrintedCommand.Of("ballots verify", id)}`."
+                    lines.Count > MaxLines
+                        ? $"The record has more than {MaxLines} lines. Verify it with `{PrintedCommand.Of("ballots verify", id)}`."
                         : BallotAudit.FaultsWith(erasure?.Verdict, lines, last).FirstOrDefault()
                             ?? (erasure is null ? null : BallotAudit.DecisionFault(record, erasure.Decision))
                 )

@@ -4,19 +4,19 @@ using System.Text;
 namespace Coordination.Operations;
 
 /// <summary>What has changed about what needs a person, and who is to hear of it now.</summary>
-/// <param name="New">Has come up.</param>
-/// <param name="GoOn">Still needs a person, and was last written down a while ago.</param>
-/// <param name="Over">Needs nobody any more.</param>
-/// <param name="Say">Messages to write.</param>
+/// <param name="Opened">Has come up.</param>
+/// <param name="Ongoing">Still needs a person, and was last written down a while ago.</param>
+/// <param name="Resolved">Needs nobody any more.</param>
+/// <param name="Notifications">Messages to write.</param>
 internal sealed record AlertPlan(
-    IReadOnlyList<Attention> New,
-    IReadOnlyList<Guid> GoOn,
-    IReadOnlyList<Guid> Over,
-    IReadOnlyList<Saying> Say
+    IReadOnlyList<Attention> Opened,
+    IReadOnlyList<Guid> Ongoing,
+    IReadOnlyList<Guid> Resolved,
+    IReadOnlyList<PlannedNotification> Notifications
 );
 
 /// <summary>A message to write: about what, to whom, and which one it is. Number: 0 is the first.</summary>
-internal sealed record Saying(Alert Alert, Attention Item, string Receiver, int Number);
+internal sealed record PlannedNotification(Alert Alert, Attention Item, string Receiver, int Number);
 
 /// <summary>
 /// Who hears of what needs a person, and when:
@@ -79,7 +79,7 @@ internal static class AlertRules
                                     )
                             )
                             .Where(due => due.Number is not null)
-                            .Select(due => new Saying(alert, needed[alert.Topic], due.Name, due.Number!.Value))
+                            .Select(due => new PlannedNotification(alert, needed[alert.Topic], due.Name, due.Number!.Value))
                     ),
             ]
         );

@@ -22,7 +22,7 @@ internal sealed partial class AlertWatch(
     private static readonly TimeSpan Kept = TimeSpan.FromDays(30);
 
     /// <summary>Notifications per receiver and round. Each can take 15 seconds, and the round must end within the lease.</summary>
-    private const int MostToOne = 4;
+    private const int MaxToOne = 4;
 
     // Operators filter logs by this category, so it keeps the former name of the class.
     private readonly ILogger logger = loggers.CreateLogger("Coordination.Monitor.MatterWatch");
@@ -37,7 +37,7 @@ internal sealed partial class AlertWatch(
             {
                 if (await store.AcquireLeaseAsync(me, Lease, stoppingToken))
                 {
-                    await LookAsync(stoppingToken);
+                    await PollAsync(stoppingToken);
                     await PostAsync(stoppingToken);
                 }
             }
@@ -50,7 +50,7 @@ internal sealed partial class AlertWatch(
                 // The database is unavailable or busy. The next round finds the same items.
                 LogFailed(error);
             }
-            await Task.Delay(options.Notices.LookEvery, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(options.Notices.PollInterval, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         await LeaveAsync();
     }
@@ -69,7 +69,7 @@ internal sealed partial class AlertWatch(
         }
     }
 
-    private async Task LookAsync(CancellationToken cancellationToken)
+    private async Task PollAsync(CancellationToken cancellationToken)
     {
         var attention = await overview.RoutedAsync(
             options.Notices.Line.SelectMany(receiver => receiver.Assignees),
@@ -82,7 +82,7 @@ internal sealed partial class AlertWatch(
             attention = [.. attention.ExceptBy(reported, AlertRules.TopicOf, StringComparer.Ordinal)];
         var (alerts, told, now) = await store.OpenAsync(cancellationToken);
         var plan = AlertRules.Decide(attention, alerts, told, options.Notices, now);
-        if (plan is not { New: [], GoOn: [], Over: [], Say: [] })
+        if (plan is not { Opened: [], Ongoing: [], Resolved: [], Notifications: [] })
             await StoreAsync(plan, now, cancellationToken);
     }
 
@@ -92,7 +92,7 @@ internal sealed partial class AlertWatch(
         await using var work = units.Create(alone: true);
         foreach (var statement in MonitorErasure.Fence(work.Dialect))
             work.Execute(statement);
-        var begun = plan.New.Select(item => (Id: Guid.CreateVersion7(), Item: item)).ToList();
+        var begun = plan.Opened.Select(item => (Id: Guid.CreateVersion7(), Item: item)).ToList();
         foreach (var (id, item) in begun)
             work.Execute(
                 NotificationStore.Begin(
@@ -104,26 +104,26 @@ internal sealed partial class AlertWatch(
                     item.Quotes is not null
                 )
             );
-        if (plan.GoOn.Count > 0)
-            work.Execute(NotificationStore.GoesOn([.. plan.GoOn]));
-        if (plan.Over.Count > 0)
+        if (plan.Ongoing.Count > 0)
+            work.Execute(NotificationStore.GoesOn([.. plan.Ongoing]));
+        if (plan.Resolved.Count > 0)
         {
-            foreach (var statement in NotificationStore.End([.. plan.Over]).Concat(NotificationStore.Forget(Kept)))
+            foreach (var statement in NotificationStore.End([.. plan.Resolved]).Concat(NotificationStore.Forget(Kept)))
                 work.Execute(statement);
         }
-        foreach (var saying in plan.Say)
+        foreach (var due in plan.Notifications)
             work.Execute(
                 NotificationStore.Write(
                     Guid.CreateVersion7(),
-                    saying.Alert.Id,
-                    saying.Receiver,
-                    saying.Number,
-                    NotificationBody.Of(saying, options, now),
-                    saying.Item.Quotes is not null
+                    due.Alert.Id,
+                    due.Receiver,
+                    due.Number,
+                    NotificationBody.Of(due, options, now),
+                    due.Item.Quotes is not null
                 )
             );
         var quotes = begun
-            .Concat(plan.Say.Select(saying => (saying.Alert.Id, saying.Item)))
+            .Concat(plan.Notifications.Select(due => (due.Alert.Id, due.Item)))
             .SelectMany(alert => alert.Item.Quotes ?? [], (alert, source) => (Alert: alert.Id, Source: source))
             .ToHashSet();
         foreach (var (alert, source) in quotes)
@@ -138,7 +138,7 @@ internal sealed partial class AlertWatch(
         var due = await queue.DueAsync(receiver: null, cancellationToken);
         // In parallel, so that a slow receiver does not delay the others.
         await Task.WhenAll(
-            due.GroupBy(notice => notice.Receiver).Select(group => PostAsync(group.Key, [.. group.Take(MostToOne)], cancellationToken))
+            due.GroupBy(notice => notice.Receiver).Select(group => PostAsync(group.Key, [.. group.Take(MaxToOne)], cancellationToken))
         );
     }
 

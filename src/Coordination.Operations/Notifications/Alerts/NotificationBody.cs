@@ -17,12 +17,12 @@ internal sealed record NotificationBody(string Type, DateTimeOffset Timestamp, N
     [JsonPropertyName("unfurl_media")]
     public bool UnfurlMedia { get; }
 
-    public static string Of(Saying saying, MonitorOptions options, DateTimeOffset now)
+    public static string Of(PlannedNotification planned, MonitorOptions options, DateTimeOffset now)
     {
-        var item = saying.Item;
+        var item = planned.Item;
         var link = options.Notices.PageAddress is { } page ? page.AbsoluteUri.TrimEnd('/') + item.Href : null;
         var data = new NotificationData(
-            saying.Alert.Id,
+            planned.Alert.Id,
             item.Kind,
             item.Severity,
             Truncate(item.Title),
@@ -31,13 +31,13 @@ internal sealed record NotificationBody(string Type, DateTimeOffset Timestamp, N
             item.Since,
             item.Until,
             link ?? item.Href,
-            saying.Receiver,
-            saying.Number,
+            planned.Receiver,
+            planned.Number,
             options.EnvironmentName,
             item.Assignee,
             item.Team
         );
-        var isReminder = saying.Number > 0;
+        var isReminder = planned.Number > 0;
         var environment = string.IsNullOrEmpty(data.Environment) ? "" : $"[{data.Environment}] ";
         string?[] lines = [$"{environment}{(isReminder ? "Reminder: " : "")}{data.Title}", data.Detail, link];
         var text = string.Join('\n', lines.OfType<string>().Select(EscapeForSlack));

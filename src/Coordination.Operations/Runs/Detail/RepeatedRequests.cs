@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Coordination.Operations;
 
 /// <summary>
@@ -7,13 +9,17 @@ namespace Coordination.Operations;
 internal sealed class RepeatedRequests
 {
     private readonly List<(TranscriptCall Call, int Attempt, int Position)> calls = [];
+    private readonly HashSet<int> attemptsWithRejection = [];
 
-    /// <summary>Notes the position of a model call in its conversation, which is unknown if the prompt was not kept.</summary>
-    public void Add(TranscriptCall call, int attempt, JournaledPrompt prompt)
+    /// <summary>Notes the position of a model call in its conversation, which is 0 if the prompt was not kept.</summary>
+    public void Add(TranscriptCall call, int attempt, JournaledPrompt prompt) =>
+        calls.Add((call, attempt, prompt.Messages.SkipWhile(IsInstruction).Count()));
+
+    /// <summary>Notes an answer. A request that a person has rejected keeps its card.</summary>
+    public void Add(TranscriptAnswer answer)
     {
-        var position = prompt.Messages.SkipWhile(IsInstruction).Count();
-        if (position > 0)
-            calls.Add((call, attempt, position));
+        if (answer is { ToolCall: not null, Value.ValueKind: not JsonValueKind.True })
+            attemptsWithRejection.Add(answer.Attempt);
     }
 
     public void ShowEachOnce()
@@ -26,7 +32,11 @@ internal sealed class RepeatedRequests
         foreach (var requests in equalRequests)
         {
             var shown = requests.LastOrDefault(one => one.Tool.Outcome is not null, requests.Last());
-            foreach (var (_, _, tool) in requests.Where(one => one.Attempt != shown.Attempt && AddsNothing(one.Tool, shown.Tool)))
+            // Without prompts and records, these may be separate calls of a tool that is not journaled.
+            if (requests.Key.Position == 0 && shown.Tool.Outcome is null)
+                continue;
+            var repeats = requests.Where(one => one.Attempt != shown.Attempt && !attemptsWithRejection.Contains(one.Attempt));
+            foreach (var (_, _, tool) in repeats.Where(one => AddsNothing(one.Tool, shown.Tool)))
                 references[tool] = new("other", $"Requests the same call of {tool.Name} as call {shown.Call.Number}, where it is shown.");
         }
         foreach (var (call, _, _) in calls)
@@ -38,7 +48,7 @@ internal sealed class RepeatedRequests
     private static bool IsInstruction(PromptPart message) =>
         message.OmittedBytes is null && message.Json.At("role").AsString() is "system" or "developer";
 
-    /// <summary>A request stays if the model got another result for it, such as a rejection.</summary>
+    /// <summary>A request stays if the model got another result for it.</summary>
     private static bool AddsNothing(TranscriptTool request, TranscriptTool shown) =>
         request is { Attempt: null, Outcome: null }
         && (request.Result is not { } result || ChatContents.Compact(result) == ChatContents.Compact(shown.Result ?? default));

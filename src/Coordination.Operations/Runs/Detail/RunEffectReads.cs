@@ -7,7 +7,7 @@ internal sealed class RunEffectReads(EffectReads effects, RunPageReads page)
 {
     /// <summary>Effects and lines at most; beyond them the page says that there are more.</summary>
     private const int Most = 1_000;
-    private const int MostLines = 20_000;
+    private const int MaxLines = 20_000;
 
     public async Task<EffectPage> ThenAsync(RunFile file, CancellationToken cancellationToken)
     {
@@ -19,7 +19,7 @@ internal sealed class RunEffectReads(EffectReads effects, RunPageReads page)
             known.AddRange(next.Rows);
             after = next.Next;
         } while (after is not null && known.Count < Most);
-        var lines = await page.JournalAsync(file, 0, MostLines, cancellationToken);
+        var lines = await page.JournalAsync(file, 0, MaxLines, cancellationToken);
         return new EffectPage(EffectsThen.Of(file, known, lines), after);
     }
 }

@@ -37,7 +37,7 @@ internal sealed class ToolCards
     /// Gives a result from a message to its call, and returns null. Returns a separate card if the call is unknown, or if the model was told another
     /// result before, as when an agent shortens its history.
     /// </summary>
-    public TranscriptTool? Told(JsonElement content)
+    public TranscriptTool? AddResult(JsonElement content)
     {
         var result = ChatContents.ValueOf(content.At("result"));
         if (!byCallId.TryGetValue(content.At("callId").AsString() ?? "", out var card))

@@ -56,13 +56,15 @@ internal sealed class TranscriptBuilder(bool isErased)
     private void AddAnswer(TranscriptAnswer answer)
     {
         var call = IsFull ? null : cards.CallOfApproval(answer.QuestionId);
+        answer = answer with { ToolCall = call };
+        repeats.Add(answer);
         Size += answer.Question?.Length ?? 0;
         var question = call is null ? $"The question '{answer.QuestionId}'" : $"The question whether to call {Counted(call)}";
         entries.Add(
             new TranscriptEntry(Seq: 0, answer.Attempt, Compensating: false)
             {
                 Note = Counted(answer.By is null ? $"{question} got its default answer." : $"{question} was answered by {answer.By}."),
-                Answer = answer with { ToolCall = call },
+                Answer = answer,
             }
         );
     }
@@ -207,7 +209,7 @@ internal sealed class TranscriptBuilder(bool isErased)
         return type switch
         {
             ChatContents.ToolCall => new TranscriptPart("tool", null, cards.Requested(content, answerOf)),
-            ChatContents.ToolResult => cards.Told(content) is { } card ? new TranscriptPart("tool", null, card) : null,
+            ChatContents.ToolResult => cards.AddResult(content) is { } card ? new TranscriptPart("tool", null, card) : null,
             _ => ChatContents.PartOf(content),
         };
     }

@@ -8,25 +8,25 @@ namespace Coordination.Operations;
 /// </summary>
 internal static class QueryText
 {
-    public const int MostCharacters = 500;
-    public const int MostClauses = 20;
+    public const int MaxCharacters = 500;
+    public const int MaxClauses = 20;
 
     public static ParsedQuery Parse(string? text)
     {
         text ??= "";
         var problems = new List<QueryProblem>();
         var clauses = new List<QueryClause>();
-        if (text.Length > MostCharacters)
+        if (text.Length > MaxCharacters)
         {
             problems.Add(
                 new QueryProblem(
-                    MostCharacters,
-                    text.Length - MostCharacters,
-                    $"A query can have at most {MostCharacters} characters; the rest is ignored.",
+                    MaxCharacters,
+                    text.Length - MaxCharacters,
+                    $"A query can have at most {MaxCharacters} characters; the rest is ignored.",
                     null
                 )
             );
-            text = text[..MostCharacters];
+            text = text[..MaxCharacters];
         }
         var at = 0;
         while (at < text.Length)
@@ -38,13 +38,13 @@ internal static class QueryText
             }
             var clause = Clause(text, at, problems);
             at = clause.Start + clause.Length;
-            if (clauses.Count == MostClauses)
+            if (clauses.Count == MaxClauses)
             {
                 problems.Add(
                     new QueryProblem(
                         clause.Start,
                         text.Length - clause.Start,
-                        $"A query can have at most {MostClauses} clauses; the rest is ignored.",
+                        $"A query can have at most {MaxClauses} clauses; the rest is ignored.",
                         null
                     )
                 );

@@ -5,7 +5,7 @@ namespace Coordination.Operations;
 /// <summary>A run's row in the list, from what is true of the run now. The same input gives the same row: to project twice does no harm.</summary>
 internal static class RunProjection
 {
-    private const int MostText = 500;
+    private const int MaxText = 500;
 
     /// <param name="run">As it is.</param>
     /// <param name="sums">What its history and journal add up to.</param>
@@ -54,5 +54,5 @@ internal static class RunProjection
 
     private static DateTimeOffset Latest(DateTimeOffset a, DateTimeOffset b) => a > b ? a : b;
 
-    private static string? Bounded(string? text) => text is { Length: > MostText } ? text[..MostText] + "…" : text;
+    private static string? Bounded(string? text) => text is { Length: > MaxText } ? text[..MaxText] + "…" : text;
 }

@@ -5,7 +5,7 @@ namespace Coordination.Operations;
 /// <summary>Builds a run's search terms: terms of the form <c>field=value</c>, and words.</summary>
 internal static class RunSearchTerms
 {
-    private const int MostCharacters = 4_000;
+    private const int MaxCharacters = 4_000;
 
     /// <summary>Everything that is looked up as a whole. The status has a column and an index of its own, too: in order of acceptance.</summary>
     public static IReadOnlyList<string> Terms(RunSummary run, string? traceId)
@@ -59,10 +59,10 @@ internal static class RunSearchTerms
     /// <summary>Letters and digits in lower case, one space between words: both what is stored and what is asked for become this.</summary>
     public static string Plain(string text)
     {
-        var plain = new StringBuilder(Math.Min(text.Length, MostCharacters));
+        var plain = new StringBuilder(Math.Min(text.Length, MaxCharacters));
         foreach (var rune in text.EnumerateRunes())
         {
-            if (plain.Length >= MostCharacters)
+            if (plain.Length >= MaxCharacters)
                 break;
             if (Rune.IsLetterOrDigit(rune))
                 plain.Append(Rune.ToLowerInvariant(rune).ToString());

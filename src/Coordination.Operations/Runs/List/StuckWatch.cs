@@ -11,7 +11,7 @@ internal sealed class StuckWatch(IProjectionLink link, RunList list)
     private readonly ProjectionReads reads = new(link);
     private DateTimeOffset reached = DateTimeOffset.UnixEpoch;
 
-    public async Task LookAsync(CancellationToken cancellationToken)
+    public async Task PollAsync(CancellationToken cancellationToken)
     {
         var recent = -Fresh;
         var fresh = await IdleAsync($" AND updated_at > (SELECT {recent:fromNow})", DateTimeOffset.UnixEpoch, $"DESC", cancellationToken);

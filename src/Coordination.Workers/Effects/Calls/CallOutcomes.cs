@@ -53,7 +53,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
     {
         // A read writes no intent, so its outcome is the only record that can keep its arguments.
         var args =
-            settings.KeepPrompts && call.Intent is { IsAnnounced: false, Args: { Length: <= EffectCalls.MostArgs } read } ? read : null;
+            settings.KeepPrompts && call.Intent is { IsAnnounced: false, Args: { Length: <= EffectCalls.MaxArgs } read } ? read : null;
         outcome = outcome with { DurationMs = (long)took.TotalMilliseconds, Args = args };
         await ledger.SettleAsync(call.Intent, outcome);
         call.Outcome = outcome;

@@ -17,7 +17,7 @@ internal sealed class EffectCalls(
 )
 {
     /// <summary>The maximum size of a tool's arguments that the journal stores, in bytes.</summary>
-    public const int MostArgs = 64 * 1024;
+    public const int MaxArgs = 64 * 1024;
 
     private readonly DecisionGate decisions = new(settings.Command, journal, failures);
     private readonly OncePerGate oncePer = new(settings, journal, failures);
@@ -233,7 +233,7 @@ internal sealed class EffectCalls(
         {
             Args =
                 ledger.Prompts is { } prompts && intent.Prompt is { } prompt ? prompts.Write(intent.Args, prompt.Value)
-                : intent.Args.Length <= MostArgs ? intent.Args
+                : intent.Args.Length <= MaxArgs ? intent.Args
                 : null,
             CallScopes = intent.CallScopes,
             // Marks the intent of a paid tool for the ledger.

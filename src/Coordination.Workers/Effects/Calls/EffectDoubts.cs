@@ -6,7 +6,7 @@ namespace Coordination.Workers;
 /// <summary>Resolves an effect whose outcome is unknown and whose call cannot be retried: probes the target, or asks a person.</summary>
 internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal, EffectLedger ledger, Suspension suspension)
 {
-    private const int MostProbes = 3;
+    private const int MaxProbes = 3;
     private static readonly TimeSpan ProbePause = TimeSpan.FromMilliseconds(250);
 
     public async Task ProbeAsync<T>(
@@ -25,7 +25,7 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
         }
 
         var (answer, why) = await AskTargetAsync(intent, probe, cancellationToken);
-        for (var times = 1; answer is ProbeAnswer<T>.Unknown && (times < MostProbes || (accepted && journal.Now < until)); times++)
+        for (var times = 1; answer is ProbeAnswer<T>.Unknown && (times < MaxProbes || (accepted && journal.Now < until)); times++)
         {
             await Task.Delay(ProbePause * Math.Min(times, 20), settings.Time, cancellationToken);
             (answer, why) = await AskTargetAsync(intent, probe, cancellationToken);

@@ -5,7 +5,7 @@ namespace Coordination.Workers;
 /// <summary>Tracks an attempt's failed calls and what the agent has declared missing. A step cannot complete with a failure that it has not handled.</summary>
 internal sealed class StepFailures(StepJournal journal)
 {
-    private const int MostMissing = 20;
+    private const int MaxMissing = 20;
     public const string MissingSaid = "missing";
 
     private readonly Lock gate = new();
@@ -170,7 +170,7 @@ internal sealed class StepFailures(StepJournal journal)
         {
             declared = Remove(one => failure is null || IsSame(one, failure));
             declared.ForEach(journal.Policy.FellBack);
-            if (missing.Count < MostMissing)
+            if (missing.Count < MaxMissing)
             {
                 missing.Add(Text.Bounded(what, 500));
             }
@@ -196,7 +196,7 @@ internal sealed class StepFailures(StepJournal journal)
         );
         lock (gate)
         {
-            missing.AddRange(declared.Select(record => record.Detail).OfType<string>().Take(MostMissing));
+            missing.AddRange(declared.Select(record => record.Detail).OfType<string>().Take(MaxMissing));
         }
     }
 
@@ -206,7 +206,7 @@ internal sealed class StepFailures(StepJournal journal)
         var text = Text.Bounded($"{what}: {cause}", 500);
         lock (gate)
         {
-            if (missing.Count >= MostMissing || missing.Exists(known => known.StartsWith(what, StringComparison.Ordinal)))
+            if (missing.Count >= MaxMissing || missing.Exists(known => known.StartsWith(what, StringComparison.Ordinal)))
             {
                 return;
             }
@@ -223,7 +223,7 @@ internal sealed class StepFailures(StepJournal journal)
         lock (gate)
         {
             var added = lacks.Select(lack => Text.Bounded($"child run '{child}', {lack}", 500)).Except(missing, StringComparer.Ordinal);
-            missing.AddRange(added.Take(MostMissing - missing.Count).ToList());
+            missing.AddRange(added.Take(MaxMissing - missing.Count).ToList());
         }
     }
 

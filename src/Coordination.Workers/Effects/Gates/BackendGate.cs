@@ -135,7 +135,7 @@ internal sealed class BackendGate(SessionSettings settings, ModelKeys models, St
                 .WaitAsync(PollInterval, settings.Time, either.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var mustLeave =
-                (IsOutOfPatience(started) && (permit.Request.HasFallback || MaySuspend))
+                (HasWaitedTooLong(started) && (permit.Request.HasFallback || MaySuspend))
                 || either.IsCancellationRequested
                 || suspension.BlocksCaller;
             if (mustLeave && permit.Backend.Withdraw(permit))
@@ -153,7 +153,7 @@ internal sealed class BackendGate(SessionSettings settings, ModelKeys models, St
     private bool MaySuspend => EffectScope.Current is not { MustFinish: true } && !models.HasUnusedAnswers;
 
     /// <summary>An attempt spends at most a quarter of its timeout on waiting, because a resumed attempt gets the whole timeout again.</summary>
-    private bool IsOutOfPatience(long started)
+    private bool HasWaitedTooLong(long started)
     {
         lock (gate)
         {

@@ -7,7 +7,7 @@ namespace Coordination.Workers;
 internal sealed class ModelSpending(SessionSettings settings, StepJournal journal, StepFailures failures)
 {
     /// <summary>The share of the run's token budget that may be spent on rejected responses.</summary>
-    private const double MostWaste = 0.2;
+    private const double MaxWaste = 0.2;
 
     private const string QualityJudged = "quality";
 
@@ -98,7 +98,7 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
             spent = wasted;
         }
 
-        if (settings.TokenBudget is { } budget && spent > budget * MostWaste)
+        if (settings.TokenBudget is { } budget && spent > budget * MaxWaste)
         {
             throw failures.Add(
                 "model:budget",

@@ -16,8 +16,8 @@ internal sealed class Checkpoints(EffectSession session, StepJournal journal, IC
     public const string TimeoutPrefix = "in time:";
     public const string Prefix = "kept:";
 
-    private const int MostName = 100;
-    private const int MostBytes = 64 * 1024;
+    private const int MaxName = 100;
+    private const int MaxBytes = 64 * 1024;
 
     public Task KeepAsync<T>(string name, T value)
     {
@@ -34,16 +34,16 @@ internal sealed class Checkpoints(EffectSession session, StepJournal journal, IC
 
     private JournalRecord RecordOf<T>(string name, T value)
     {
-        if (string.IsNullOrWhiteSpace(name) || name.Length > MostName)
+        if (string.IsNullOrWhiteSpace(name) || name.Length > MaxName)
         {
-            throw new ArgumentException($"The name of a recorded value must be 1 to {MostName} characters.", nameof(name));
+            throw new ArgumentException($"The name of a recorded value must be 1 to {MaxName} characters.", nameof(name));
         }
 
         var json = StoredValue.WriteBytes(value, $"The {typeof(T).Name} of a checkpoint", session.WarnOrRefuse);
-        if (json.Length > MostBytes)
+        if (json.Length > MaxBytes)
         {
             throw new ArgumentException(
-                $"'{name}' has {json.Length:N0} bytes; {MostBytes:N0} can be kept. Store it elsewhere and keep a reference.",
+                $"'{name}' has {json.Length:N0} bytes; {MaxBytes:N0} can be kept. Store it elsewhere and keep a reference.",
                 nameof(value)
             );
         }

@@ -5,7 +5,7 @@ namespace Coordination.Workers;
 /// <summary>A stalled replay goes on, and each later call is checked for evidence of a harmful difference.</summary>
 internal sealed class DefaultScopeReplay(StepScheduler step, string? scope, DefaultMatcher matcher) : ScopeReplay(step, matcher)
 {
-    private static readonly TimeSpan PatienceAfterDivergence = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxWaitAfterDivergence = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(15);
 
     private readonly StepScheduler step = step;
@@ -53,7 +53,7 @@ internal sealed class DefaultScopeReplay(StepScheduler step, string? scope, Defa
 
     public override bool MayCatchUp(TimeSpan quiet)
     {
-        var excess = quiet - (HasDiverged ? PatienceAfterDivergence : Settings.Replay.Patience);
+        var excess = quiet - (HasDiverged ? MaxWaitAfterDivergence : Settings.Replay.MaxWait);
         return excess < TimeSpan.Zero || (excess < Lag * 2 && excess < MaxLag);
     }
 
@@ -67,9 +67,9 @@ internal sealed class DefaultScopeReplay(StepScheduler step, string? scope, Defa
     public override Nondeterminism? Blocked(List<PendingCall> blocked, IEnumerable<PendingCall> open, TimeSpan quiet)
     {
         var isActive =
-            quiet < Settings.Replay.Patience
+            quiet < Settings.Replay.MaxWait
             || open.Any(call => call is { State: CallState.Running, Request.Kind: RequestKind.Read or RequestKind.Model });
-        if (isActive && !(Settings.Now() > Settings.PatienceEndsAt))
+        if (isActive && !(Settings.Now() > Settings.WaitEndsAt))
         {
             return null;
         }
@@ -87,7 +87,7 @@ internal sealed class DefaultScopeReplay(StepScheduler step, string? scope, Defa
         var now = Settings.Now();
         // The child run may need the slot that its caller occupies.
         TimeSpan? forSlot = wait is Wait.ChildRuns && !Settings.Replay.HasFreeSlot() ? TimeSpan.FromSeconds(10) : null;
-        var left = ((TimeSpan?[])[forSlot, halfOfCall - step.Elapsed, Settings.PatienceEndsAt - now]).Min()!.Value;
+        var left = ((TimeSpan?[])[forSlot, halfOfCall - step.Elapsed, Settings.WaitEndsAt - now]).Min()!.Value;
         var isTooLong = Settings.Replay.SkipTo is not null || (wait is Wait.Timed && wait.EndsAt - now > left);
         return !isTooLong && step.Elapsed + left is var later && later > until ? later : until;
     }

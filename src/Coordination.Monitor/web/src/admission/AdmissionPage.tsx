@@ -20,7 +20,12 @@ export const AdmissionPage = () => {
   const why = useRoleWhy('operator')
   const actions = (row: AdmissionRow) => (
     <div className="row">
-      <Button small why={why} onClick={() => setEdit({ verb: 'set', draft: draftOf(row), exists: !isDefault(row) })} data-testid="limit-edit">
+      <Button
+        small
+        why={why}
+        onClick={() => setEdit({ verb: 'set', draft: draftOf(row), exists: !isDefault(row) })}
+        data-testid="limit-edit"
+      >
         {isDefault(row) ? 'Override…' : 'Edit…'}
       </Button>
       {!isDefault(row) && (

@@ -27,7 +27,11 @@ export const LimitDialog = ({ edit, onClose }: { edit: Edit; onClose: () => void
   const change = useMutation({
     mutationFn: () => {
       const request = { scope: draft.scope, name: edit.exists ? draft.name : draft.name.trim(), reason: reason.trim() }
-      return postJson<Partial<AdmissionLimitSet>>(`/admission/${edit.verb}`, isSet ? { ...request, ...amountsOf(draft) } : request, newKey())
+      return postJson<Partial<AdmissionLimitSet>>(
+        `/admission/${edit.verb}`,
+        isSet ? { ...request, ...amountsOf(draft) } : request,
+        newKey(),
+      )
     },
     onSuccess: ({ warning }) => {
       onClose()
@@ -56,7 +60,12 @@ export const LimitDialog = ({ edit, onClose }: { edit: Edit; onClose: () => void
       footer={
         <>
           <Button onClick={onClose}>Back</Button>
-          <Button look="primary" why={change.isPending ? 'The request is being sent.' : fault} onClick={() => change.mutate()} data-testid="limit-submit">
+          <Button
+            look="primary"
+            why={change.isPending ? 'The request is being sent.' : fault}
+            onClick={() => change.mutate()}
+            data-testid="limit-submit"
+          >
             {isSet ? 'Set' : 'Remove'}
           </Button>
         </>
@@ -70,7 +79,12 @@ export const LimitDialog = ({ edit, onClose }: { edit: Edit; onClose: () => void
         <>
           <label className={control.field}>
             <span>Scope</span>
-            <select className={control.input} value={draft.scope} onChange={event => setDraft({ ...draft, scope: event.target.value })} data-testid="scope">
+            <select
+              className={control.input}
+              value={draft.scope}
+              onChange={event => setDraft({ ...draft, scope: event.target.value })}
+              data-testid="scope"
+            >
               <option value="agent">Agent type</option>
               <option value="caller">Caller</option>
               <option value="team">Team</option>

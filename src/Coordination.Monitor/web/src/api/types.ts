@@ -9,6 +9,43 @@ export interface ActionOffer {
   why: string | null
 }
 
+/** Sets or removes an admission limit. */
+export interface AdmissionLimitRequest {
+  /** `agent`, `caller` or `team`. */
+  scope: string
+  /** The agent type, requester or team. A final `*` covers each name with that prefix separately. */
+  name: string
+  /** For `set`: the maximum of unfinished runs, 0 to 100,000. */
+  runs?: number | null
+  /** For `set` of a caller: the maximum spending in one UTC day. */
+  usdPerDay?: number | null
+  /** For the audit log: up to 500 characters. */
+  reason: string
+}
+
+/** A limit that was set. The warning says if its agent type or team is unknown. */
+export interface AdmissionLimitSet {
+  limit: AdmissionLimitView
+  warning: string | null
+}
+
+export interface AdmissionLimitView {
+  id: string
+  runs: number | null
+  usdPerDay: number | null
+}
+
+export interface AdmissionList {
+  limits: AdmissionRow[]
+}
+
+export interface AdmissionRow {
+  id: string
+  runs: number | null
+  usdPerDay: number | null
+  refusals: number
+}
+
 export interface AgentFigureList {
   since: Time | null
   rows: AgentFigures[]
@@ -113,6 +150,11 @@ export interface Attention {
   href: string
   /** How many. */
   count: number
+}
+
+/** Every kind of audit entry, in alphabetical order. */
+export interface AuditKindList {
+  kinds: string[]
 }
 
 /** A page of the audit, the newest first. */
@@ -1938,6 +1980,7 @@ export interface TranscriptAnswer {
   by: string | null
   at: Time
   toolCall: string | null
+  question: string | null
 }
 
 export interface TranscriptCall {

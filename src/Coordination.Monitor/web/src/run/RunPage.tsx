@@ -289,10 +289,11 @@ export const RunPage = ({ params }: { params: Record<string, string | undefined>
   const topic = `run:${id}`
   const query = useApi<RunDetail>(topic, asOf(`/runs/${id}`, at), { keep: true })
   const detail = query.data?.run.runId === id ? query.data : undefined
-  const readsPayloads = hasRole(useMe().data, 'payload-reader')
+  const { data: me } = useMe()
   // The first view is chosen once, so that a live update does not replace what somebody is reading.
   const [first, setFirst] = useState<{ id: string; key: string }>()
-  if (detail && first?.id !== id) setFirst({ id, key: opensOnTranscript(detail.run, search, readsPayloads) ? 'conversation' : 'timeline' })
+  if (detail && me && first?.id !== id)
+    setFirst({ id, key: opensOnTranscript(detail.run, search, hasRole(me, 'payload-reader')) ? 'conversation' : 'timeline' })
   const view = tabs.flatMap(tab => tab.views).find(({ key }) => key === (params.tab ?? first?.key)) ?? timeline
   const name = detail ? revealedText(detail.run.name) : 'Run'
   const erasedAt = detail?.erasedAt

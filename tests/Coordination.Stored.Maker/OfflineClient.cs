@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Compatibility.Tests.Stored;
 
 /// <summary>A client that submits while nothing else runs: its message stays in the outbox.</summary>
-internal static class Office
+internal static class OfflineClient
 {
     public static async Task PostAsync(StoredWork work, string name, Action<IServiceCollection> store)
     {

@@ -16,7 +16,7 @@ namespace Coordination.TicketTriage.Tests;
 /// Carries out the sample's plan step by step, without broker and database: inputs are put together by the run's own rule and read as strictly as
 /// a worker reads them.
 /// </summary>
-internal sealed class Desk : IDisposable
+internal sealed class AgentHarness : IDisposable
 {
     private static readonly JsonSerializerOptions Strict = new(JsonSerializerOptions.Strict)
     {
@@ -29,7 +29,7 @@ internal sealed class Desk : IDisposable
     private readonly HoldLedger holds;
     private readonly HoldAgent hold;
 
-    public Desk(IChatClient? chat = null)
+    public AgentHarness(IChatClient? chat = null)
     {
         Data = new DataFolder(Directory.CreateTempSubdirectory("desk").FullName);
         refunds = new RefundLedger(Data.Refunds);
@@ -52,7 +52,7 @@ internal sealed class Desk : IDisposable
     public DataFolder Data { get; }
 
     /// <summary>The outputs of all steps by step id; a step that fails ends the ticket, and a hold before it is released.</summary>
-    public async Task<DeskResult> HandleAsync(Ticket ticket)
+    public async Task<HarnessResult> HandleAsync(Ticket ticket)
     {
         var outputs = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
         foreach (var step in TicketPlan.For(ticket).Steps)
@@ -72,11 +72,11 @@ internal sealed class Desk : IDisposable
                     await hold.CompensateAsync(new HoldInput(ticket.Id, ticket.Order, null!), held, context, CancellationToken.None);
                 }
 
-                return new DeskResult(outputs, step.Id, failure.Message);
+                return new HarnessResult(outputs, step.Id, failure.Message);
             }
         }
 
-        return new DeskResult(outputs, null, null);
+        return new HarnessResult(outputs, null, null);
     }
 
     public void Dispose()
@@ -96,10 +96,10 @@ internal sealed class Desk : IDisposable
         };
 }
 
-internal sealed record DeskResult(IReadOnlyDictionary<string, JsonElement> Outputs, string? FailedStep, string? Failure)
+internal sealed record HarnessResult(IReadOnlyDictionary<string, JsonElement> Outputs, string? FailedStep, string? Failure)
 {
-    public TriageDecision Decision => Desk.Read<TriageDecision>(Outputs["decide"]);
+    public TriageDecision Decision => AgentHarness.Read<TriageDecision>(Outputs["decide"]);
 
     /// <summary>Null when there was no reply.</summary>
-    public TicketResult? Result => Outputs.TryGetValue("reply", out var reply) ? Desk.Read<ReplyReceipt>(reply).Result : null;
+    public TicketResult? Result => Outputs.TryGetValue("reply", out var reply) ? AgentHarness.Read<ReplyReceipt>(reply).Result : null;
 }

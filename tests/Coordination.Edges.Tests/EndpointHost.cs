@@ -14,7 +14,7 @@ namespace Coordination.Edges.Tests;
 /// A process of the product with one endpoint. Each run of its handler is counted in memory, by the message's run id; its effect is a row in the
 /// database, committed with the inbox. A message handled twice would show as two rows.
 /// </summary>
-internal sealed class Desk : IAsyncDisposable
+internal sealed class EndpointHost : IAsyncDisposable
 {
     public const string Endpoint = "edge-desk";
     public static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
@@ -22,7 +22,7 @@ internal sealed class Desk : IAsyncDisposable
     private readonly ConcurrentDictionary<Guid, int> runs = new();
     private Func<StepProgress, Task> work = _ => Task.CompletedTask;
 
-    private Desk(
+    private EndpointHost(
         string broker,
         string database,
         Action<CoordinationBuilder>? configure,
@@ -78,7 +78,7 @@ internal sealed class Desk : IAsyncDisposable
     /// <summary>What the handler does before its effect.</summary>
     public void Does(Func<StepProgress, Task> what) => work = what;
 
-    public static async Task<Desk> OpenAsync(
+    public static async Task<EndpointHost> OpenAsync(
         string broker,
         string database,
         Action<CoordinationBuilder>? configure = null,
@@ -88,7 +88,7 @@ internal sealed class Desk : IAsyncDisposable
         bool oneAtATime = false
     )
     {
-        var desk = new Desk(broker, database, configure, outbox, heartbeat, endpoint, oneAtATime);
+        var desk = new EndpointHost(broker, database, configure, outbox, heartbeat, endpoint, oneAtATime);
         try
         {
             await desk.Get<SchemaMigrator>().MigrateAsync();
@@ -108,7 +108,7 @@ internal sealed class Desk : IAsyncDisposable
     }
 
     /// <summary>On a virtual host and a database of its own.</summary>
-    public static async Task<(Desk Desk, Uri Broker)> OpenAsync(
+    public static async Task<(EndpointHost EndpointHost, Uri Broker)> OpenAsync(
         Action<CoordinationBuilder>? configure = null,
         Action<OutboxOptions>? outbox = null
     )
@@ -190,7 +190,7 @@ internal sealed class Desk : IAsyncDisposable
         }
     }
 
-    private sealed class Worker(Desk desk) : IConsumer<StepProgress>
+    private sealed class Worker(EndpointHost desk) : IConsumer<StepProgress>
     {
         public async Task Consume(ConsumeContext<StepProgress> context)
         {

@@ -6,12 +6,12 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.AI;
 using Microsoft.Extensions.DependencyInjection;
 
-[assembly: AssemblyFixture(typeof(Desk))]
+[assembly: AssemblyFixture(typeof(ChatApplication))]
 
 namespace Coordination.Api.Tests;
 
 /// <summary>An application with the defaults 0.6. Its entry <c>rich</c> shows everything, and <c>plain</c> nothing.</summary>
-public class Desk : ApiApplication
+public class ChatApplication : ApiApplication
 {
     public static AgentContract<Line, Shop.Reply> Assistant { get; } = new("assistant");
 

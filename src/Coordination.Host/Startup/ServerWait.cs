@@ -15,7 +15,7 @@ internal abstract record Finding
 }
 
 /// <summary>Waits for a server, saying every few seconds what it waits for.</summary>
-internal sealed class Patience(TimeSpan? limit, TimeProvider time, Action<string> say)
+internal sealed class ServerWait(TimeSpan? limit, TimeProvider time, Action<string> say)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Reminder = TimeSpan.FromSeconds(5);

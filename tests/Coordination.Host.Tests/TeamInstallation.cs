@@ -15,7 +15,7 @@ namespace Coordination.Host.Tests;
 
 /// <summary>The tests of teams share one: its processes take longer to start than most of what is tested there.</summary>
 [CollectionDefinition(Name)]
-public sealed class OnTheStreet : ICollectionFixture<Street>
+public sealed class SharedTeamInstallation : ICollectionFixture<TeamInstallation>
 {
     public const string Name = "teams";
 }
@@ -24,7 +24,7 @@ public sealed class OnTheStreet : ICollectionFixture<Street>
 /// A host that takes messages of teams only, and four of them, made by <c>teams add</c>: red and blue have an agent and a voter each, the shop submits runs, and the desk speaks for
 /// people. All processes are apart: what they say to each other goes through the broker and the database, each with its own user and role.
 /// </summary>
-public sealed class Street : IAsyncLifetime
+public sealed class TeamInstallation : IAsyncLifetime
 {
     /// <summary>An agent type that plans may name while it has no team.</summary>
     public const string Vacant = "green-work";
@@ -38,7 +38,7 @@ public sealed class Street : IAsyncLifetime
     /// <summary>What an agent asks a person.</summary>
     public const string Question = "Pay?\nThe order was delivered late.";
 
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private readonly string mark = Guid.NewGuid().ToString("N")[..8];
     private readonly List<IHost> processes = [];
     private readonly ConcurrentDictionary<Guid, TaskCompletionSource> gates = new();
@@ -89,7 +89,7 @@ public sealed class Street : IAsyncLifetime
         (Shop, ShopsBallots) = (shop.GetRequiredService<RunClient>(), shop.GetRequiredService<BallotClient>());
         await Eventually.Until(
             async () => (await Shop.GetAgentTypesAsync(Cancel)).Count >= 5,
-            Patience,
+            MaxWait,
             "all agent types to be announced",
             Cancel
         );
@@ -208,7 +208,7 @@ public sealed class Street : IAsyncLifetime
                     )
                 )
                     is not null,
-            Patience,
+            MaxWait,
             $"{message.MessageType} to be parked",
             Cancel
         );
@@ -287,7 +287,7 @@ public sealed class Street : IAsyncLifetime
     }
 
     /// <summary>Makes an effect; blue's waits for its gate first.</summary>
-    private sealed class Worker(Street street, IServiceProvider services) : ICompensatingAgent<Parcel, Parcel>
+    private sealed class Worker(TeamInstallation installation, IServiceProvider services) : ICompensatingAgent<Parcel, Parcel>
     {
         private static readonly EffectTool Pay = new("pay", EffectClass.Keyed);
 
@@ -338,7 +338,7 @@ public sealed class Street : IAsyncLifetime
             if (input.Note == "ask")
                 context.Ask<bool>("pay", Question);
             if (context.AgentType == "blue-work")
-                await street.Gate(context.RunId).Task.WaitAsync(cancellationToken);
+                await installation.Gate(context.RunId).Task.WaitAsync(cancellationToken);
             return await context.Effect(Pay, input, (_, _) => Task.FromResult(input), decision: context.Decision);
         }
 
@@ -351,12 +351,12 @@ public sealed class Street : IAsyncLifetime
     }
 
     /// <summary>Is for a refund; of a slow question all but one wait for the ballot's gate.</summary>
-    private sealed class Voter(Street street) : IVoter
+    private sealed class Voter(TeamInstallation installation) : IVoter
     {
         public async Task<VoteAnswer> VoteAsync(VoteQuestion question, AgentContext context, CancellationToken cancellationToken)
         {
             if (context.AgentType != "red-vote" && question.Question == Slow)
-                await street.Gate(question.BallotId).Task.WaitAsync(cancellationToken);
+                await installation.Gate(question.BallotId).Task.WaitAsync(cancellationToken);
             var choice = (question.Question, context.AgentType) switch
             {
                 (Divisive, "red-eye") => "review",

@@ -5,12 +5,12 @@ using TicketTriage.Outside;
 namespace Coordination.EndToEnd.Tests;
 
 /// <summary>A folder for one installation of the sample: its tickets, and what the outside world saw, read without the sample's own code.</summary>
-internal sealed class Desk : IDisposable
+internal sealed class SampleFolder : IDisposable
 {
     private readonly string folder = Directory.CreateTempSubdirectory("coordination-e2e-").FullName;
 
     /// <param name="tickets">How many tickets are handed in: the shipped ones, and copies with other ids when they are not enough.</param>
-    public Desk(int tickets)
+    public SampleFolder(int tickets)
     {
         Tickets = Path.Combine(folder, "tickets.jsonl");
         // Of two tickets about one order whichever comes first gets the money: with one each, every run must end as in any other order.

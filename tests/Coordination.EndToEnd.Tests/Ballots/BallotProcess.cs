@@ -10,12 +10,12 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.EndToEnd.Tests.Ballots;
 
 /// <summary>A process that hosts ballots, votes, or both, on a real broker and database; and a look at what it stored.</summary>
-internal sealed class BallotDesk : IAsyncDisposable
+internal sealed class BallotProcess : IAsyncDisposable
 {
     public static readonly TimeSpan Soon = TimeSpan.FromSeconds(60);
     private readonly IHost host;
 
-    private BallotDesk(IHost host) => this.host = host;
+    private BallotProcess(IHost host) => this.host = host;
 
     public BallotClient Client => host.Services.GetRequiredService<BallotClient>();
 
@@ -24,7 +24,7 @@ internal sealed class BallotDesk : IAsyncDisposable
     public IUnitOfWorkFactory Units => host.Services.GetRequiredService<IUnitOfWorkFactory>();
 
     /// <summary>Starts it. Without <paramref name="ballots"/> it hosts none; <paramref name="more"/> adds voters and logs, <paramref name="runs"/> hosts runs, too.</summary>
-    public static async Task<BallotDesk> OpenAsync(
+    public static async Task<BallotProcess> OpenAsync(
         Uri broker,
         string database,
         Action<ConsensusOptions>? ballots,
@@ -55,7 +55,7 @@ internal sealed class BallotDesk : IAsyncDisposable
         await built.StartAsync();
         var sender = built.Services.GetRequiredService<IOutboxSender>();
         await Eventually.Until(() => sender.IsReady, Soon, "the bus to be ready");
-        return new BallotDesk(built);
+        return new BallotProcess(built);
     }
 
     /// <summary>The refund case: two voters of one family, and an expert for fraud of another.</summary>
