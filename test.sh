@@ -148,6 +148,8 @@ sdk_tool=$PWD/artifacts/bin/Coordination.Gateway.Tests/release/coordination
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 # MSBuild's own processes end with this script.
 export MSBUILDDISABLENODEREUSE=1
+# Some CI images turn the compiler server off. The compiler and its analyzers would then start again for each of 60 projects.
+export UseSharedCompilation=true
 # Programs that live for seconds earn back neither what the runtime learns about their code, nor small heaps, nor a second view of each compiled method, nor a
 # second compilation of what is called 30 times: 0x3E8 are 1,000.
 export DOTNET_TieredPGO=0 DOTNET_GCgen0size=0x4000000 DOTNET_EnableWriteXorExecute=0 DOTNET_TC_CallCountThreshold=0x3E8
