@@ -95,15 +95,20 @@ public sealed class When_somebody_has_a_task(Chromium chromium, World world)
         await DoAsync(
             tab,
             "read what a model was asked, what it answered and cost",
-            clicks: 3,
+            clicks: 1,
             async hand =>
             {
                 await hand.PressAsync("Control+k");
                 await hand.TypeAsync("feedback");
                 await hand.ClickAsync(page.GetByTestId("palette").GetByRole(AriaRole.Option, new() { Name = "read the feedback" }));
-                await hand.ClickAsync(page.GetByTestId("timeline").GetByRole(AriaRole.Button, new() { Name = "one", Exact = true }));
+                await Assertions.Expect(page.GetByTestId("step-transcript")).ToContainTextAsync(Model.Answer);
+                await Assertions.Expect(page.GetByTestId("step-transcript")).ToContainTextAsync("$0.03");
+
+                // The timeline has the same, a few clicks further.
+                await page.GetByRole(AriaRole.Link, new() { Name = "Trace", Exact = true }).ClickAsync();
+                await page.GetByTestId("timeline").GetByRole(AriaRole.Button, new() { Name = "one", Exact = true }).ClickAsync();
                 var step = page.GetByTestId("bar-detail");
-                await hand.ClickAsync(step.GetByTestId("show-contents"));
+                await step.GetByTestId("show-contents").ClickAsync();
                 await Assertions.Expect(step).ToContainTextAsync("Are our customers content?");
                 await Assertions.Expect(step).ToContainTextAsync(Model.Answer);
                 await Assertions.Expect(step).ToContainTextAsync("$0.03");
