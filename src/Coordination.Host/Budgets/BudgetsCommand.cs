@@ -79,7 +79,7 @@ internal static class BudgetsCommand
                     Choice<BudgetMode>("--mode", arguments.GetValue(mode)!)
                 );
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
-                var budget = await ChangeAsync(
+                var stored = await ChangeAsync(
                     admin.BudgetService.SetAsync(
                         AdminClient.User,
                         covered,
@@ -92,6 +92,7 @@ internal static class BudgetsCommand
                     ),
                     ExitCode.NotFound
                 );
+                var budget = BudgetSummary.Of(stored);
                 output.Show(budget, _ => output.Line(Describe(budget)));
                 if (usd is not null && (await admin.Prices.ListAsync(cancellationToken)).Count == 0)
                     output.Note("The price list is empty. Unless agents set prices in code, run `coordination prices import FILE`.");
@@ -177,7 +178,7 @@ internal static class BudgetsCommand
                 var (usd, tokens) = more.Read(invocation.Arguments);
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var before = await FindAsync(admin, invocation.Arguments.GetValue(id)!, cancellationToken);
-                var budget = await ChangeAsync(
+                var (raised, change) = await ChangeAsync(
                     admin.BudgetService.RaiseAsync(
                         AdminClient.User,
                         before.Id,
@@ -188,7 +189,7 @@ internal static class BudgetsCommand
                     ),
                     ExitCode.Usage
                 );
-                var change = $"from {before.Limit()} to {budget.Limit()}";
+                var budget = BudgetSummary.Of(raised);
                 invocation.Output.Show(budget, _ => invocation.Output.Line($"Raised budget {budget.Id} {change}.{Resumed(before)}"));
                 return ExitCode.Ok;
             }
@@ -333,11 +334,11 @@ internal static class BudgetsCommand
         );
     }
 
-    private static async Task<BudgetSummary> ChangeAsync(Task<BudgetInfo> change, int ifRefused)
+    private static async Task<T> ChangeAsync<T>(Task<T> change, int ifRefused)
     {
         try
         {
-            return BudgetSummary.Of(await change);
+            return await change;
         }
         catch (ArgumentException refused)
         {

@@ -169,7 +169,7 @@ internal static class SubmitCommand
     )
     {
         var runId = options.RunId ?? Guid.CreateVersion7();
-        var entry = new AuditEntry(AdminClient.User, AuditKind.RunSubmit, $"run {runId}", runId, "done");
+        var entry = new AuditEntry(AdminClient.User, AuditKind.RunSubmit, $"run {runId}", runId, "done", Detail: "sent to the host");
         try
         {
             return await admin.ChangeAsAnyLoginAsync(

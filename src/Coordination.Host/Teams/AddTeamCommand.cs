@@ -83,13 +83,10 @@ internal sealed class AddTeamCommand
         var before = known.FirstOrDefault(other => other.Name == invocation.Arguments.GetValue(name));
         var team = Requested(invocation.Arguments, before);
         var change = new TeamChange(before, team);
-        TeamChecks.RequireValid(team, known);
-        await TeamChecks.RequireCurrentSchemaAsync(invocation, cancellationToken);
-
         var entry = new AuditEntry(AdminClient.User, AuditKind.TeamPut, team.Name, null, "done", Detail: TeamOutput.Describe(team));
         return await admin.AuditTrail.ChangeInStepsAsync(
             entry,
-            steps => PutAsync(invocation, admin, change, isFirst: known.Count == 0, steps, cancellationToken),
+            steps => PutAsync(invocation, admin, change, known, steps, cancellationToken),
             cancellationToken
         );
     }
@@ -98,12 +95,14 @@ internal sealed class AddTeamCommand
         Invocation invocation,
         AdminClient admin,
         TeamChange change,
-        bool isFirst,
+        IReadOnlyList<Team> known,
         AuditedSteps steps,
         CancellationToken cancellationToken
     )
     {
         var (target, before, team) = (TeamTarget.Of(invocation), change.Before, change.After);
+        TeamChecks.RequireValid(team, known);
+        await TeamChecks.RequireCurrentSchemaAsync(invocation, cancellationToken);
         using var broker = await TeamBroker.OpenAsync(invocation, target, team.Login, cancellationToken);
         var role = await admin.Teams.RoleAsync(team.Login, cancellationToken);
         var secrets = Secrets(invocation, change, role, broker);
@@ -126,7 +125,7 @@ internal sealed class AddTeamCommand
         );
         if (change.Shrinks || (before is null && role.Exists))
             await admin.Teams.EndSessionsAsync(team.Login, everywhere: false, cancellationToken);
-        if (isFirst)
+        if (known.Count == 0)
             invocation.Output.Note(TeamOutput.RowSecurityNotice);
         await broker.GrantAsync(change, secrets.Broker, cancellationToken);
 

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Net;
 using Coordination.Persistence;
+using Coordination.Workers;
 
 namespace Coordination.Operations;
 
@@ -88,13 +89,22 @@ internal sealed class AuditTrail(IUnitOfWorkFactory units) : IAuditTrail
         {
             return await change();
         }
-        catch (Exception refusal) when (refusal is Refusal { Status: not HttpStatusCode.NotFound } or ArgumentException)
+        catch (Exception refusal) when (IsRefusal(refusal))
         {
             // The run may not exist, or be another tenant's, whose page must not show this entry.
             await TryWriteAsync(entry with { RunId = null, Outcome = "refused", Detail = CauseOf(refusal) });
             throw;
         }
     }
+
+    /// <summary>The clients report a conflict, such as another plan under a run's id, as an <see cref="InvalidOperationException"/> without a cause.</summary>
+    private static bool IsRefusal(Exception error) =>
+        error switch
+        {
+            Refusal refusal => refusal.Status != HttpStatusCode.NotFound,
+            RunMessageException refusal => refusal.Cause != MessageRefusal.UnknownRun,
+            _ => error is ArgumentException or AdmissionException or InvalidOperationException { InnerException: null },
+        };
 
     /// <summary>Records an outcome. A failure to do so must not hide the outcome from the caller.</summary>
     private async Task TryWriteAsync(AuditEntry entry)

@@ -61,7 +61,8 @@ internal sealed class BudgetService(BudgetClient budgets, AuditTrail audit)
         return (await budgets.FindAsync(id, cancellationToken))!;
     }
 
-    public async Task<BudgetInfo> RaiseAsync(
+    /// <returns>The budget, and the limits before and after this change, which a concurrent change does not affect.</returns>
+    public async Task<(BudgetInfo Budget, string Change)> RaiseAsync(
         Viewer viewer,
         string id,
         decimal? usd,
@@ -76,7 +77,7 @@ internal sealed class BudgetService(BudgetClient budgets, AuditTrail audit)
             async work =>
             {
                 var (before, after) = await budgets.RaiseAsync(work, id, viewer.Name, usd, tokens, cancellationToken);
-                return entry with
+                return entry = entry with
                 {
                     Detail = $"from {LimitOf(before)} to {LimitOf(after)}",
                     Before = LimitsOf(before),
@@ -85,7 +86,7 @@ internal sealed class BudgetService(BudgetClient budgets, AuditTrail audit)
             },
             cancellationToken
         );
-        return (await budgets.FindAsync(id, cancellationToken))!;
+        return ((await budgets.FindAsync(id, cancellationToken))!, entry.Detail!);
     }
 
     public Task RemoveAsync(Viewer viewer, string id, string? reason, CancellationToken cancellationToken)

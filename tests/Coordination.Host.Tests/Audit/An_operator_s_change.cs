@@ -124,6 +124,20 @@ public sealed class An_operator_s_change(WatchedInstallation site) : IClassFixtu
         ]);
     }
 
+    [Fact]
+    public async Task That_conflicts_with_an_earlier_one_is_recorded_as_refused()
+    {
+        var run = await site.WaitingAsync("asker");
+        var plan = site.File("other.json", """{"name":"other","steps":[{"id":"one","agentType":"echo","input":{"text":"Hello"}}]}""");
+        await site.RunAsync($"runs send {run} note 1 --id a", Cancel);
+        await site.Writes.TakeAsync();
+
+        await site.RunAsync($"runs send {run} note 2 --id a", Cancel);
+        await site.RunAsync($"submit {plan} --run-id {run}", Cancel);
+
+        (await WrittenAsync()).ShouldBe("[run.message refused] [run.submit refused]");
+    }
+
     private async Task<string> WrittenAsync() => string.Join(' ', await site.Writes.TakeAsync());
 
     private async Task<IEnumerable<string>> EntriesAsync(string kind) =>

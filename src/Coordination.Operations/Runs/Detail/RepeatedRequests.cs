@@ -10,6 +10,7 @@ internal sealed class RepeatedRequests
 {
     private readonly List<(TranscriptCall Call, int Attempt, int Position)> calls = [];
     private readonly HashSet<int> attemptsWithRejection = [];
+    private readonly HashSet<int> attemptsWithApproval = [];
 
     /// <summary>Notes the position of a model call in its conversation, which is 0 if the prompt was not kept.</summary>
     public void Add(TranscriptCall call, int attempt, JournaledPrompt prompt) =>
@@ -18,8 +19,8 @@ internal sealed class RepeatedRequests
     /// <summary>Notes an answer. A request that a person has rejected keeps its card.</summary>
     public void Add(TranscriptAnswer answer)
     {
-        if (answer is { ToolCall: not null, Value.ValueKind: not JsonValueKind.True })
-            attemptsWithRejection.Add(answer.Attempt);
+        if (answer.ToolCall is not null)
+            (answer.Value?.ValueKind is JsonValueKind.True ? attemptsWithApproval : attemptsWithRejection).Add(answer.Attempt);
     }
 
     public void ShowEachOnce()
@@ -32,8 +33,8 @@ internal sealed class RepeatedRequests
         foreach (var requests in equalRequests)
         {
             var shown = requests.LastOrDefault(one => one.Tool.Outcome is not null, requests.Last());
-            // Without prompts and records, these may be separate calls of a tool that is not journaled.
-            if (requests.Key.Position == 0 && shown.Tool.Outcome is null)
+            // Without prompts, records and approvals, these may be separate calls of a tool that is not journaled.
+            if (requests.Key.Position == 0 && shown.Tool.Outcome is null && !attemptsWithApproval.Contains(requests.First().Attempt))
                 continue;
             var repeats = requests.Where(one => one.Attempt != shown.Attempt && !attemptsWithRejection.Contains(one.Attempt));
             foreach (var (_, _, tool) in repeats.Where(one => AddsNothing(one.Tool, shown.Tool)))
