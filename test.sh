@@ -316,17 +316,18 @@ check_python() (
     step template-format "$python" -m ruff format --check --no-cache --config pyproject.toml "$templates/python"
     step template-lint "$python" -m ruff check --no-cache --config pyproject.toml "$templates/python"
     step template-types env MYPYPATH=src "$python" -m mypy "$templates/python"
-    local more=(../../samples/Trip ../../tests/Coordination.Gateway.Tests/programs/python/parity)
+    local more=(../../samples/Trip ../../tests/Coordination.Gateway.Tests/programs/python/parity ../../bench/Coordination.Bench/Peers/others/agents.py)
     step trip-format "$python" -m ruff format --check --no-cache --config pyproject.toml "${more[@]}"
     step trip-lint "$python" -m ruff check --no-cache --config pyproject.toml --extend-ignore D1 "${more[@]}"
     step trip-types env MYPYPATH=src "$python" -m mypy ../../samples/Trip
+    step bench-types env MYPYPATH=src "$python" -m mypy ../../bench/Coordination.Bench/Peers/others/agents.py
     # The programs of releases are never edited, so only their types are checked.
     for program in ../../tests/Coordination.Compatibility.Tests/Programs/*/python; do
         step released-python-types env MYPYPATH=src "$python" -m mypy "$program"
     done
 )
 check_typescript() (
-    local programs=$PWD/tests/Coordination.Gateway.Tests/programs/typescript
+    local programs=$PWD/tests/Coordination.Gateway.Tests/programs/typescript peers=$PWD/bench/Coordination.Bench/Peers/others
     install_sdk_node COORDINATION_NODE node 22
     install_sdk_node COORDINATION_NODE_NEWEST node-newest 26
     PATH=$(dirname "$sdk_node"):$PATH
@@ -336,7 +337,8 @@ check_typescript() (
     step typescript-types npm run check
     step typescript-lint npm run lint
     step programs-types node_modules/.bin/tsc --project "$programs"
-    step programs-lint node_modules/.bin/oxlint --deny-warnings --config .oxlintrc.json "$programs" "$templates/typescript"
+    step programs-lint node_modules/.bin/oxlint --deny-warnings --config .oxlintrc.json "$programs" "$templates/typescript" \
+        "$peers/agents.mjs"
     step programs-format node_modules/.bin/prettier --check --config .prettierrc.json "$programs" "$templates/typescript"
     step released-typescript-types node_modules/.bin/tsc --project ../../tests/Coordination.Compatibility.Tests/Programs
     cd ../../samples/Refunds

@@ -11,6 +11,7 @@ const string Usage = """
     usage: bench/run.sh SUBCOMMAND [options]
 
       peers       throughput of runs, compared with Restate and DBOS
+      first-part  what the gateway adds to the first part of a streamed answer; no options
       teams       what a team's own logins cost
       models      the time added to steps that wait for a model
       waiting     how late a client hears that its run has ended
@@ -37,6 +38,7 @@ return await (
     args switch
     {
         ["peers", .. var rest] => PeersCommand.RunAsync(Subject.Peers, rest),
+        ["first-part", .. var rest] => PeersCommand.RunAsync(Subject.FirstPart, rest),
         ["teams", .. var rest] => PeersCommand.RunAsync(Subject.Teams, rest),
         ["models", .. var rest] => PeersCommand.RunAsync(Subject.Models, rest),
         ["waiting", .. var rest] => PeersCommand.RunAsync(Subject.Waiting, rest),

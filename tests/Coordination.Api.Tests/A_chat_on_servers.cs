@@ -35,9 +35,11 @@ public sealed class A_chat_on_servers(A_chat_on_servers.Servers desk, Shop shop,
     public Task Stores_its_idempotency_keys() =>
         new The_edges_of_a_request(desk, shop).A_key_identifies_a_turn_and_keeps_a_repeated_deletion_from_a_new_conversation();
 
-    public sealed class Servers : ChatApplication
+    public class Servers : ChatApplication
     {
         private (string Broker, string Database) servers;
+
+        public string ConnectionString => servers.Database;
 
         public override async ValueTask InitializeAsync()
         {

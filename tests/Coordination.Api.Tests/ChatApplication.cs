@@ -30,8 +30,11 @@ public class ChatApplication : ApiApplication
             api.Serve(Assistant, ShowAll);
             api.Serve(Assistant, agent => Open(agent, "once"));
             api.Serve(Shop.Clerk, agent => Open(agent, "clerk").Messages.Add("note"));
+            ServeMore(api);
         });
     }
+
+    protected virtual void ServeMore(CoordinationApiOptions api) { }
 
     private static ServedAgentOptions Open(ServedAgentOptions agent, string name)
     {

@@ -34,7 +34,8 @@ public sealed class The_host(EmbeddedServer server)
         var token = TestContext.Current.CancellationToken;
         var database = new NpgsqlConnectionStringBuilder(await (await TestServers.Postgres(token)).NewInstallationAsync(token));
         await using var proxy = new TcpProxy(database.Host!, database.Port);
-        (database.Host, database.Port) = ("127.0.0.1", proxy.Port);
+        // The text of a prepared statement would pass the proxy only once.
+        (database.Host, database.Port, database.MaxAutoPrepare) = ("127.0.0.1", proxy.Port, 0);
         using var installation = new Installation(
             $"{await (await TestServers.Rabbit(token)).NewVirtualHostAsync(token)}",
             database.ConnectionString
@@ -47,8 +48,13 @@ public sealed class The_host(EmbeddedServer server)
         var client = new RawClient(installation.Url, null) { HasTasks = false };
         var first = (await client.CallAsync("sleep", new { seconds = 600, requestKey = "k" }))["structuredContent"]!["runId"]!;
 
-        // Only a call that waits for its accepted run reads the run's questions.
-        proxy.CutAtRequest("question_id", times: int.MaxValue);
+        // The call reads its run once, and then polls it.
+        var reads = 0;
+        proxy.OnRequest = text =>
+        {
+            if (text.Contains("journal_head") && Interlocked.Increment(ref reads) == 3)
+                proxy.CutAtRequest("journal_head", times: int.MaxValue);
+        };
         var repeated = await client.CallAsync("sleep", new { seconds = 600, requestKey = "k" });
 
         proxy.Struck.ShouldBePositive();

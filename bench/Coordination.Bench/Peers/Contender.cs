@@ -9,6 +9,7 @@ namespace Coordination.Bench.Peers;
 internal sealed record Contender(string Name, string What, string? Server, string Program, string Path)
 {
     private const string RestateServer = "restate-server";
+    private const string ApiPath = "/api/v1/agents/rows/runs?wait=25";
     public const string Ours = "ours";
 
     /// <summary>The contender to which all are compared.</summary>
@@ -16,6 +17,12 @@ internal sealed record Contender(string Name, string What, string? Server, strin
 
     /// <summary>The second baseline, which has all steps in one handler.</summary>
     public const string SingleHandler = "restate-inside";
+
+    /// <summary>The third baseline, which also keeps its state in PostgreSQL.</summary>
+    public const string Dbos = "dbos";
+
+    /// <summary>It is a program behind our gateway, which callers reach through the host's HTTP API.</summary>
+    public bool IsDeployed => Path.StartsWith("/api/", StringComparison.Ordinal);
 
     /// <summary>What our agent does in each step.</summary>
     public AgentWork Work { get; init; }
@@ -26,13 +33,24 @@ internal sealed record Contender(string Name, string What, string? Server, strin
     /// <summary>Our <c>Concurrency</c> settings are left at their defaults.</summary>
     public bool HasDefaults { get; init; }
 
+    /// <summary>If false, every message passes through MassTransit's pipeline.</summary>
+    public bool HasBatchLoop { get; init; } = true;
+
     /// <summary>Its database holds finished runs.</summary>
     public bool HasStored { get; init; }
 
     public static readonly IReadOnlyList<Contender> All =
     [
+        new("api-typescript", "five journaled effects, through the HTTP API and a gateway", null, "agents.mjs", ApiPath),
+        new("api-python", "the same in Python", null, "agents.py", ApiPath),
         new("coordination-apart", "a run whose five steps an agent in another process takes", null, Ours, "/run") { IsApart = true },
         new("coordination-apart-default", "the same with default settings", null, Ours, "/run") { IsApart = true, HasDefaults = true },
+        new("coordination-apart-pipeline", "the same without the batch loop", null, Ours, "/run")
+        {
+            IsApart = true,
+            HasDefaults = true,
+            HasBatchLoop = false,
+        },
         new("coordination-apart-effects", "one step with five journaled effects, in another process", null, Ours, "/run")
         {
             IsApart = true,
@@ -44,7 +62,7 @@ internal sealed record Contender(string Name, string What, string? Server, strin
         Stored,
         new(Baseline, "a handler that calls a second service five times", RestateServer, "restate.mjs", "/calling/run"),
         new(SingleHandler, "five steps inside one handler", RestateServer, "restate.mjs", "/inside/run"),
-        new("dbos", "a workflow of five steps in one process, over PostgreSQL", null, "dbos.mjs", "/run"),
+        new(Dbos, "a workflow of five steps in one process, over PostgreSQL", null, "dbos.mjs", "/run"),
     ];
 
     /// <summary>Measured where <c>--stored</c> asks for it.</summary>

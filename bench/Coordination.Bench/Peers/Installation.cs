@@ -13,6 +13,9 @@ internal sealed record Login(string Broker, string Database);
 /// <param name="OnlyTeams">The host takes messages of teams only.</param>
 internal sealed record Installation(Login Host, Login Agent, bool OnlyTeams)
 {
+    /// <summary>The command <c>coordination</c>, in <c>artifacts/bin</c>.</summary>
+    public static readonly string Command = Path.GetFullPath("../../Coordination.Host/release/coordination", AppContext.BaseDirectory);
+
     /// <summary>With the rights that are shipped: one role for all, and one user for all agents.</summary>
     public static async Task<Installation> SharedAsync(RabbitServer rabbit, PostgresServer postgres, CancellationToken ct)
     {
@@ -58,11 +61,9 @@ internal sealed record Installation(Login Host, Login Agent, bool OnlyTeams)
         );
 
     /// <summary>Types <c>coordination ...</c> and returns what it prints.</summary>
-    private static async Task<string> TypeAsync(string[] words, CancellationToken ct)
+    public static async Task<string> TypeAsync(string[] words, CancellationToken ct)
     {
-        // artifacts/bin/<project>/release
-        var program = Path.GetFullPath("../../Coordination.Host/release/coordination", AppContext.BaseDirectory);
-        var start = new ProcessStartInfo(program, words)
+        var start = new ProcessStartInfo(Command, words)
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -80,9 +80,7 @@ internal sealed class Load(Running contender, int? database) : IDisposable
             while (!Volatile.Read(ref ending))
             {
                 var started = Stopwatch.GetTimestamp();
-                using var answer = await http.PostAsJsonAsync(contender.Address, new { key = Guid.CreateVersion7(), text = Text }, ct);
-                answer.EnsureSuccessStatusCode();
-                await answer.Content.ReadAsByteArrayAsync(ct);
+                await RunOnceAsync(ct);
                 lock (runs)
                 {
                     Sent++;
@@ -90,6 +88,25 @@ internal sealed class Load(Running contender, int? database) : IDisposable
                 }
             }
         }
+    }
+
+    /// <summary>Starts a run, and returns the response that has its result.</summary>
+    public async Task<string> RunOnceAsync(CancellationToken ct)
+    {
+        var work = new Work(Guid.CreateVersion7(), Text);
+        using var request = new HttpRequestMessage(HttpMethod.Post, contender.Address);
+        request.Content = contender.Token is null ? JsonContent.Create(work) : JsonContent.Create(new { input = work });
+        if (contender.Token is { } token)
+        {
+            request.Headers.Authorization = new("Bearer", token);
+            request.Headers.Add("Idempotency-Key", $"{work.Key}");
+        }
+        using var answer = await http.SendAsync(request, ct);
+        var body = await answer.Content.ReadAsStringAsync(ct);
+        var isCompleted = contender.Token is null || body.Contains("\"status\":\"completed\"", StringComparison.Ordinal);
+        return answer.IsSuccessStatusCode && isCompleted
+            ? body
+            : throw new InvalidOperationException($"HTTP {answer.StatusCode:D}: {body}");
     }
 
     /// <summary>Whether every run has made each of its rows, and made it once; says so where not.</summary>

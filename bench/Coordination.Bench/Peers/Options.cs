@@ -8,6 +8,7 @@ internal enum Subject
     Teams,
     Waiting,
     Models,
+    FirstPart,
 }
 
 /// <summary>The benchmark's arguments.</summary>
@@ -15,6 +16,7 @@ internal sealed record Options(Subject Subject, int Rounds, TimeSpan Window, int
 {
     public const string Usage = """
         usage: bench/run.sh peers [--rounds N] [--seconds N] [--in-flight a,b] [--contenders a,b] [--stored N]
+               bench/run.sh first-part
                bench/run.sh memory [--minutes N]
                bench/run.sh models [--in-flight a,b]
                bench/run.sh teams|waiting [--rounds N] [--seconds N]
@@ -22,12 +24,14 @@ internal sealed record Options(Subject Subject, int Rounds, TimeSpan Window, int
           --rounds N      each measures every case once (default 3; 5 for teams and waiting)
           --seconds N     how long a case is measured in a round (default 3; 8 for teams and waiting)
           --in-flight     callers at the same time (default 1,64; 200,2000 for models)
-          --contenders    of coordination-apart, coordination-apart-default, coordination-apart-effects, coordination,
-                          coordination-effect, coordination-model, restate-calls, restate-inside, dbos (default: all)
+          --contenders    of api-typescript, api-python, coordination-apart, coordination-apart-default, coordination-apart-effects,
+                          coordination-apart-pipeline, coordination, coordination-effect, coordination-model,
+                          restate-calls, restate-inside, dbos (default: all)
           --stored N      measures coordination-stored, too: with N finished runs in its database
           --minutes N     how long memory keeps 1,000 runs in flight (default 10)
 
-        peers needs Node.js 20.19 or later and npm, and waiting needs PgBouncer. Servers are started for the run and removed after it.
+        peers and first-part need micromamba, which installs Node.js and Python, and waiting needs PgBouncer.
+        Servers are started for the run and removed after it.
         """;
 
     /// <exception cref="FormatException">An argument is wrong; the message names it.</exception>
@@ -43,8 +47,8 @@ internal sealed record Options(Subject Subject, int Rounds, TimeSpan Window, int
             var isGood = (subject, args[i]) switch
             {
                 (Subject.Memory, "--minutes") => int.TryParse(value, out minutes) && minutes > 0,
-                (not (Subject.Memory or Subject.Models), "--rounds") => int.TryParse(value, out rounds) && rounds > 0,
-                (not (Subject.Memory or Subject.Models), "--seconds") => int.TryParse(value, out seconds) && seconds > 0,
+                (Subject.Peers or Subject.Teams or Subject.Waiting, "--rounds") => int.TryParse(value, out rounds) && rounds > 0,
+                (Subject.Peers or Subject.Teams or Subject.Waiting, "--seconds") => int.TryParse(value, out seconds) && seconds > 0,
                 (Subject.Peers, "--stored") => int.TryParse(value, out stored) && stored > 0,
                 (Subject.Peers or Subject.Models, "--in-flight") => Numbers(value, out levels),
                 (Subject.Peers, "--contenders") => (names = value.Split(',')).All(name => Contender.All.Any(one => one.Name == name)),

@@ -96,6 +96,8 @@ internal static class OurProgram
             await app.Services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: ct);
         await app.StartAsync(ct);
         await app.Services.GetRequiredService<OwnBus>().Instance.BusControl.WaitForHealthStatus(BusHealthStatus.Healthy, ct);
+        if (Environment.GetEnvironmentVariable("PEER_BATCHES") == bool.FalseString)
+            app.Services.GetRequiredService<OwnBus>().Instance.BusControl.ConnectEndpointConfigurationObserver(new IdleObserver());
         await Console.Out.WriteLineAsync("ready");
         await Task.Delay(Timeout.Infinite, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await app.StopAsync(CancellationToken.None);
@@ -112,6 +114,13 @@ internal static class OurProgram
 
     private static string Get(string name) =>
         Environment.GetEnvironmentVariable(name) ?? throw new InvalidOperationException($"{name} is not set.");
+
+    /// <summary>Any observer turns the batch loop off, and this kind costs a message nothing.</summary>
+    private sealed class IdleObserver : IEndpointConfigurationObserver
+    {
+        public void EndpointConfigured<T>(T configurator)
+            where T : IReceiveEndpointConfigurator { }
+    }
 }
 
 internal sealed record Work(Guid Key, string Text);

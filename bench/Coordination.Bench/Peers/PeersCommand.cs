@@ -58,6 +58,7 @@ internal static class PeersCommand
                     Subject.Teams => TeamCost.MeasureAsync(rabbit, postgres, options.Rounds, options.Window, output, ct),
                     Subject.Waiting => Waiting.MeasureAsync(rabbit, postgres, options.Rounds, options.Window, output, ct),
                     Subject.Models => SlowModels.MeasureAsync(rabbit, postgres, options.InFlight, output, ct),
+                    Subject.FirstPart => FirstPart.MeasureAsync(rabbit, postgres, output, ct),
                     Subject.Memory => LongRun.MeasureAsync(rabbit, postgres, options.Duration, output, ct),
                     _ => Comparison.MeasureAsync(rabbit, postgres, options, output, ct),
                 }

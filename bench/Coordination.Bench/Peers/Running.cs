@@ -7,7 +7,7 @@ using Npgsql;
 namespace Coordination.Bench.Peers;
 
 /// <summary>A contender's processes, with a database and a virtual host of their own.</summary>
-internal sealed class Running : IAsyncDisposable
+internal sealed partial class Running : IAsyncDisposable
 {
     private const int ConcurrencyApart = 256;
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
@@ -28,13 +28,16 @@ internal sealed class Running : IAsyncDisposable
         CancellationToken ct
     )
     {
+        if (contender.IsDeployed)
+            return await DeployAsync(contender, rabbit, postgres, ct);
         if (contender.IsApart)
             return await StartAsync(
                 await Installation.SharedAsync(rabbit, postgres, ct),
                 postgres,
                 ct,
                 contender.HasDefaults ? null : ConcurrencyApart,
-                contender.Work
+                contender.Work,
+                hasBatchLoop: contender.HasBatchLoop
             );
         var rows = await RowsAsync(postgres, ct);
         var state = new NpgsqlConnectionStringBuilder(database ?? await postgres.NewDatabaseAsync(ct: ct))
@@ -99,7 +102,8 @@ internal sealed class Running : IAsyncDisposable
         CancellationToken ct,
         int? concurrency = ConcurrencyApart,
         AgentWork work = AgentWork.Row,
-        int workers = 1
+        int workers = 1,
+        bool hasBatchLoop = true
     )
     {
         var rows = (await RowsAsync(postgres, ct)).ConnectionString;
@@ -133,6 +137,7 @@ internal sealed class Running : IAsyncDisposable
                     ["PEER_WORK"] = $"{work}",
                     ["PEER_CONCURRENCY"] = $"{concurrency}",
                     ["PEER_BROKER"] = login.Broker,
+                    ["PEER_BATCHES"] = $"{hasBatchLoop}",
                 },
                 ct
             );
@@ -214,10 +219,16 @@ internal sealed class Running : IAsyncDisposable
             RedirectStandardOutput = true,
         };
         // A process of .NET that is killed would leave the sockets of its diagnostics behind.
-        info.Environment["DOTNET_EnableDiagnostics"] = "0";
+        info.Environment.TryAdd("DOTNET_EnableDiagnostics", "0");
         // Otherwise the JIT compiler would go on optimizing long after the warm-up.
         info.Environment["DOTNET_TieredPGO"] = "0";
         info.Environment["DOTNET_TC_CallCountingDelayMs"] = "0";
+        if (program == Installation.Command)
+        {
+            // The command has its own settings for garbage collection.
+            info.Environment.Remove("DOTNET_gcServer");
+            info.Environment.Remove("DOTNET_GCDynamicAdaptationMode");
+        }
         foreach (var (name, value) in environment)
             info.Environment[name] = value;
         return Process.Start(info)!;

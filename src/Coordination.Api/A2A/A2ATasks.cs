@@ -7,6 +7,7 @@ namespace Coordination.Api;
 /// <summary>The operations of A2A on a caller's runs. They throw <see cref="A2AError"/> and <see cref="ToolRefusal"/>.</summary>
 internal sealed class A2ATasks(
     ToolRuns runs,
+    RunWatch watch,
     ToolConversations conversations,
     TurnStream turns,
     TurnQueue queue,
@@ -20,7 +21,6 @@ internal sealed class A2ATasks(
     public static readonly TimeSpan BlockingWait = TimeSpan.FromSeconds(90);
 
     private static readonly TimeSpan CancellationWait = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan CancellationPollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan BusyPollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Starts a task, or answers its question. Returns the task's id.</summary>
@@ -61,7 +61,7 @@ internal sealed class A2ATasks(
         while (true)
         {
             var task = await OwnAsync(caller, tool, id, cancellationToken);
-            await PassQuestionAsync(caller, task, cancellationToken);
+            await PassQuestionsAsync(caller, task, cancellationToken);
             var (run, isStopping) = await runs.StateWithSlotAsync(
                 caller,
                 id,
@@ -76,16 +76,21 @@ internal sealed class A2ATasks(
                     "The server is shutting down. The task continues, so repeat the call with its messageId."
                 );
             // A ballot ends the wait too, and A2A does not show it.
-            await Task.Delay(CancellationPollInterval, time, cancellationToken);
+            if (run.Ballots?.Count > 0)
+                await watch.ChangeAsync(run.Id, run.Revision, ServedTool.LongestWait, cancellationToken);
         }
     }
 
     /// <summary>Under the new defaults, a queued task interrupts the one before it when that asks the caller.</summary>
-    private async Task<bool> PassQuestionAsync(Caller caller, A2ATask task, CancellationToken cancellationToken) =>
-        task.IsQueued
-        && defaults?.InterruptsQuestions is true
-        && await conversations.FindByRunAsync(caller, task.Tool, task.Run.Id, cancellationToken) is var (conversation, turn)
-        && await queue.PassAsync(conversation, turn, cancellationToken);
+    private async Task PassQuestionsAsync(Caller caller, A2ATask task, CancellationToken cancellationToken)
+    {
+        if (
+            task.IsQueued
+            && defaults?.InterruptsQuestions is true
+            && await conversations.FindByRunAsync(caller, task.Tool, task.Run.Id, cancellationToken) is var (conversation, turn)
+        )
+            await queue.PassAllAsync(conversation, turn, cancellationToken);
+    }
 
     /// <summary>Returns a task when it has ended or asks a question, or when the wait is over.</summary>
     public async Task<A2ATask> GetAsync(Caller caller, ServedTool tool, string? id, TimeSpan wait, CancellationToken cancellationToken)
@@ -104,9 +109,12 @@ internal sealed class A2ATasks(
         if ((await OwnAsync(caller, tool, id, cancellationToken)).Run is { EndedAt: not null, Status: not RunInfo.Cancelled })
             throw new A2AError(A2ACode.TaskNotCancelable, "The task has ended.");
         await runs.CancelAsync(caller, id, cancellationToken);
-        var started = time.GetTimestamp();
-        while (time.GetElapsedTime(started) < CancellationWait && (await runs.OwnAsync(caller, id, cancellationToken)).EndedAt is null)
-            await Task.Delay(CancellationPollInterval, time, cancellationToken);
+        await watch.UntilAsync(
+            Guid.Parse(id!),
+            now => now.Run is null ? now.Revision.TurnStatus != "open" : now.Run.EndedAt is not null,
+            CancellationWait,
+            cancellationToken
+        );
         return await GetAsync(caller, tool, id, TimeSpan.Zero, cancellationToken);
     }
 
@@ -120,8 +128,7 @@ internal sealed class A2ATasks(
         yield return new { task = task.Snapshot() };
         if (task.Run.Outcome is not null)
             yield break;
-        while (await PassQuestionAsync(caller, task, cancellationToken))
-            await Task.Delay(BusyPollInterval, time, cancellationToken);
+        await PassQuestionsAsync(caller, task, cancellationToken);
         // The client may have text from an earlier stream, so the first chunk replaces the artifact.
         var append = false;
         var events = task.Tool.Chat is null

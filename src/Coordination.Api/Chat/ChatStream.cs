@@ -40,6 +40,7 @@ internal sealed class ChatStream(
         var (tool, chunks, text) = (conversation.Tool, new UiChunks(shown), "");
         var reader = new TurnDetails(tool, runId, units);
         var (answers, details, readAt) = (await ReadAsync(reader.AnswersAsync), (IReadOnlyList<UiPart>)[], (long?)null);
+        TurnProgress? progress = null;
         await foreach (var happened in turns.FollowAsync(conversation.Caller, tool, runId, cancellationToken))
         {
             IEnumerable<string> next = [];
@@ -52,8 +53,9 @@ internal sealed class ChatStream(
                     text = replaced.Text;
                     break;
                 case TurnEvent.CaughtUp state:
-                    if (readAt is null || time.GetElapsedTime(readAt.Value) >= DetailsInterval)
-                        (details, readAt) = (
+                    if (readAt is null || (state.Progress != progress && time.GetElapsedTime(readAt.Value) >= DetailsInterval))
+                        (progress, details, readAt) = (
+                            state.Progress,
                             await ReadAsync(token => reader.PartsAsync(false, state.TextOfChild, token)),
                             time.GetTimestamp()
                         );

@@ -14,7 +14,8 @@ internal abstract record TurnEvent
     /// <summary>The reader has all text so far. Other parts of the turn may have changed.</summary>
     /// <param name="TextOfChild">Returns what a child run has published, if the entry shows that.</param>
     /// <param name="WaitsForStaff">Whether the turn waits for a question that the caller may not answer.</param>
-    public sealed record CaughtUp(Func<Guid, string> TextOfChild, bool WaitsForStaff) : TurnEvent;
+    /// <param name="Progress">How far the turn has come.</param>
+    public sealed record CaughtUp(Func<Guid, string> TextOfChild, bool WaitsForStaff, TurnProgress Progress) : TurnEvent;
 
     /// <summary>The turn waits for questions that the caller may answer. No event follows.</summary>
     public sealed record Asked(IReadOnlyList<RunQuestion> Questions) : TurnEvent
@@ -25,3 +26,6 @@ internal abstract record TurnEvent
     /// <summary>No event follows.</summary>
     public sealed record Ended(RunOutcome Outcome) : TurnEvent;
 }
+
+/// <summary>While this stays equal, the message of a turn has nothing new.</summary>
+internal readonly record struct TurnProgress(RunRevision Revision, long? JournalHead, long FeedPosition);

@@ -8,10 +8,10 @@ namespace Coordination.Api;
 /// Follows a turn for the chat protocols. It reads the turn's state, then the feed up to its head, and only then reports how the text differs from
 /// the reader's. A question or the end therefore follows all text before it, and a reader needs no cursor to resume.
 /// </summary>
-internal sealed class TurnStream(ToolRuns toolRuns, ToolConversations conversations, RunClient runs, TimeProvider time)
+internal sealed class TurnStream(ToolRuns toolRuns, RunWatch watch, ToolConversations conversations, RunClient runs, TimeProvider time)
 {
     /// <summary>The feed does not show every change of state, for example the rejection of a turn that has no run.</summary>
-    private static readonly TimeSpan StateInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StateInterval = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan AdmissionPause = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Ends with <see cref="TurnEvent.Asked"/> or <see cref="TurnEvent.Ended"/>. The text of a completed turn is then its reply.</summary>
@@ -30,14 +30,20 @@ internal sealed class TurnStream(ToolRuns toolRuns, ToolConversations conversati
         var (children, waitsForStaff) = (new Dictionary<Guid, TurnText>(), false);
         var (activeAt, readAt) = (time.GetTimestamp(), (long?)null);
         TurnEvent? last = null;
+        RunSnapshot? snapshot = null;
+        ToolRun? state = null;
         while (true)
         {
             if (last is null && (readAt is null || time.GetElapsedTime(readAt.Value) >= StateInterval))
             {
-                (last, waitsForStaff) = await runs.Feeds.DuringOutagesAsync(
-                    () => LastEventAsync(caller, tool, runId, cancellationToken),
-                    cancellationToken
-                );
+                // The streams wake together after the feed's poll, so they share this read.
+                var now = await runs.Feeds.DuringOutagesAsync(() => watch.ReadAsync(runId, cancellationToken), cancellationToken);
+                if (now.Revision != snapshot?.Revision || state?.HasClaimedQuestion is true)
+                    (last, state) = await runs.Feeds.DuringOutagesAsync(
+                        () => LastEventAsync(caller, tool, runId, cancellationToken),
+                        cancellationToken
+                    );
+                (snapshot, waitsForStaff) = (now, last is null && state is { NeedsPerson: true, Status: RunInfo.Running });
                 readAt = time.GetTimestamp();
             }
 
@@ -87,13 +93,17 @@ internal sealed class TurnStream(ToolRuns toolRuns, ToolConversations conversati
                 yield break;
             }
 
-            yield return new TurnEvent.CaughtUp(id => children.GetValueOrDefault(id)?.Whole ?? "", waitsForStaff);
+            yield return new TurnEvent.CaughtUp(
+                id => children.GetValueOrDefault(id)?.Whole ?? "",
+                waitsForStaff,
+                new TurnProgress(snapshot!.Revision, snapshot.JournalHead, position)
+            );
             await runs.Feeds.PauseIfIdleAsync(activeAt, cancellationToken);
         }
     }
 
     /// <summary>Returns no event while the turn neither has ended nor waits for the caller.</summary>
-    private async Task<(TurnEvent? Last, bool WaitsForStaff)> LastEventAsync(
+    private async Task<(TurnEvent? Last, ToolRun? State)> LastEventAsync(
         Caller caller,
         ServedTool tool,
         Guid runId,
@@ -104,14 +114,12 @@ internal sealed class TurnStream(ToolRuns toolRuns, ToolConversations conversati
         {
             var run = await toolRuns.StateAsync(caller, $"{runId}", TimeSpan.Zero, cancellationToken);
             if (run.Outcome is { } outcome)
-                return (new TurnEvent.Ended(outcome), false);
-            return run is { Questions.Count: > 0, Status: RunInfo.Running }
-                ? (new TurnEvent.Asked(run.Questions), false)
-                : (null, run is { NeedsPerson: true, Status: RunInfo.Running });
+                return (new TurnEvent.Ended(outcome), run);
+            return run is { Questions.Count: > 0, Status: RunInfo.Running } ? (new TurnEvent.Asked(run.Questions), run) : (null, run);
         }
         catch (ToolRefusal refusal) when (refusal.Code is RefusalCode.NotFound or RefusalCode.Gone)
         {
-            return (await EndWithoutRunAsync(caller, tool, runId, cancellationToken), false);
+            return (await EndWithoutRunAsync(caller, tool, runId, cancellationToken), null);
         }
     }
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Persistence;
 using Coordination.Workers;
-using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Api;
 
@@ -14,8 +13,7 @@ internal sealed class ToolConversations(
     Reads reads,
     RunClient runs,
     IUnitOfWorkFactory units,
-    TimeProvider time,
-    IHostApplicationLifetime lifetime,
+    RunWatch watch,
     WaitLimit waits
 )
 {
@@ -227,19 +225,8 @@ internal sealed class ToolConversations(
         );
     }
 
-    private async Task AwaitAdmissionAsync(Guid runId, TimeSpan wait, CancellationToken cancellationToken)
-    {
-        var started = time.GetTimestamp();
-        for (var pause = 10; time.GetElapsedTime(started) < wait; pause = Math.Min(2 * pause, 500))
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(pause), time, cancellationToken);
-            if (
-                lifetime.ApplicationStopping.IsCancellationRequested
-                || await runReads.FindUnacceptedTurnAsync(runId, cancellationToken) is null
-            )
-                return;
-        }
-    }
+    private async Task AwaitAdmissionAsync(Guid runId, TimeSpan wait, CancellationToken cancellationToken) =>
+        await watch.UntilSoonAsync(runId, now => now is not { Run: null, Revision.TurnStatus: "open" }, wait, cancellationToken);
 
     public async Task<string> PrefixAsync(Caller caller, ServedTool tool, CancellationToken cancellationToken) =>
         tool.SharedKeys ? "" : CallerKeys.PrefixOf(caller.Requester, await runReads.SecretAsync(cancellationToken));

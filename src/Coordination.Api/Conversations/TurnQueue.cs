@@ -3,22 +3,46 @@ using Coordination.Workers;
 namespace Coordination.Api;
 
 /// <summary>Lets a queued turn pass a turn that asks the caller. A chat client answers only its last message, so both would wait forever.</summary>
-internal sealed class TurnQueue(ToolConversations conversations, ToolRuns runs, TimeProvider time, ReleaseDefaults? defaults = null)
+internal sealed class TurnQueue(
+    ToolConversations conversations,
+    ToolRuns runs,
+    RunWatch watch,
+    TimeProvider time,
+    ReleaseDefaults? defaults = null
+)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Waits for the earlier turns, and passes each that asks the caller.</summary>
+    /// <summary>Waits for the earlier turns, and passes each that asks the caller. It also returns if the queued turn ends, and at shutdown.</summary>
     public async Task PassAllAsync(CallerConversation conversation, StoredTurn queued, CancellationToken cancellationToken)
     {
-        while (await PassAsync(conversation, queued, cancellationToken))
+        while (!watch.IsStopping && await RunningBeforeAsync(conversation, queued, cancellationToken) is { } earlier)
+        {
+            var known = (await watch.ReadAsync(earlier.RunId, cancellationToken)).Revision;
+            await InterruptIfAskingAsync(conversation, earlier, cancellationToken);
+            using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            var first = await Task.WhenAny(
+                watch.UntilAsync(earlier.RunId, now => now.Revision != known || HasEnded(now), ServedTool.LongestWait, waiting.Token),
+                watch.UntilAsync(queued.RunId, HasEnded, ServedTool.LongestWait, waiting.Token)
+            );
+            await waiting.CancelAsync();
+            if ((await first)?.Id == queued.RunId)
+                return;
             await Task.Delay(Interval, time, cancellationToken);
+        }
+
+        static bool HasEnded(RunSnapshot turn) => turn.Revision.TurnStatus != "open";
     }
 
-    /// <summary>Interrupts the running turn if it asks the caller. Returns false if none precedes this one.</summary>
-    public async Task<bool> PassAsync(CallerConversation conversation, StoredTurn queued, CancellationToken cancellationToken)
+    /// <summary>Interrupts the running turn if it precedes this one and asks the caller.</summary>
+    public async Task PassAsync(CallerConversation conversation, StoredTurn queued, CancellationToken cancellationToken)
     {
-        if (await RunningBeforeAsync(conversation, queued, cancellationToken) is not { } earlier)
-            return false;
+        if (await RunningBeforeAsync(conversation, queued, cancellationToken) is { } earlier)
+            await InterruptIfAskingAsync(conversation, earlier, cancellationToken);
+    }
+
+    private async Task InterruptIfAskingAsync(CallerConversation conversation, StoredTurn earlier, CancellationToken cancellationToken)
+    {
         var (caller, id) = (conversation.Caller, $"{earlier.RunId}");
         try
         {
@@ -29,8 +53,6 @@ internal sealed class TurnQueue(ToolConversations conversations, ToolRuns runs, 
         {
             // With shared keys, the turn may be another caller's.
         }
-
-        return true;
     }
 
     /// <summary>Returns the running turn if it precedes this one. Only a completed turn proves that none does, because a queued one can be cancelled.</summary>

@@ -129,7 +129,11 @@ internal sealed class RunRoutes(ToolCatalog catalog, ToolRuns runs, ToolSchedule
         try
         {
             var waits = run.EndedAt is null ? await reads.WaitsAsync(run.Id, http.RequestAborted) : [];
-            return ApiRun.Of(run, await reads.CostAsync(run.Id, http.RequestAborted), ApiWait.Of(waits, Caller.Of(http).Viewer));
+            return ApiRun.Of(
+                run,
+                run.Outcome?.Cost ?? await reads.CostAsync(run.Id, http.RequestAborted),
+                ApiWait.Of(waits, Caller.Of(http).Viewer)
+            );
         }
         catch (Exception error) when (Outage.Is(error))
         {

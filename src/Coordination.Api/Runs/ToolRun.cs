@@ -15,6 +15,15 @@ internal sealed record ToolRun(Guid Id, string Tenant, string Requester, string?
     /// <summary>How long after its acceptance the run is certain to be retained.</summary>
     public TimeSpan Retained { get; init; }
 
+    /// <summary>The revision as of which it was read.</summary>
+    public RunRevision Revision { get; init; }
+
+    /// <summary>False if it is certain to have no open question and no ballot.</summary>
+    public bool MayNeedPerson { get; init; } = true;
+
+    /// <summary>An answer is on its way to the host. If it is lost, its question reappears without a new revision.</summary>
+    public bool HasClaimedQuestion { get; init; }
+
     /// <summary>The open questions that the caller may see. Over HTTP, these are those that it may answer.</summary>
     public IReadOnlyList<RunQuestion> Questions { get; init; } = [];
 
@@ -48,6 +57,9 @@ internal sealed record RunQuestion(string Key, string StepId, string Text, StepQ
 /// <param name="Error">Why the call did not succeed; null if it did.</param>
 internal sealed record RunOutcome(string Status, JsonElement? Output, string? Error)
 {
+    /// <summary>What the run and its child runs have cost; null for a turn without a run.</summary>
+    public Spend? Cost { get; init; }
+
     public string? Reason { get; init; }
     public string? FailedStep { get; init; }
 

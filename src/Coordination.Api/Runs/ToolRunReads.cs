@@ -7,15 +7,15 @@ using Coordination.Workers;
 namespace Coordination.Api;
 
 /// <summary>Reads the runs behind tool calls. It checks no permissions.</summary>
-internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFactory units, RunsOptions? host = null)
+internal sealed class ToolRunReads(Reads reads, RunWatch watch, RunClient runs, IUnitOfWorkFactory units, RunsOptions? host = null)
 {
     private const long MaxOutputBytes = 4 * 1024 * 1024;
 
-    private readonly TimeSpan keepEnded = (host ?? new RunsOptions()).KeepEnded;
     private readonly RunQueries queries = new(units);
     private readonly RunTreeQueries trees = new(units);
     private readonly AnswerClaims claims = new(units);
     private readonly TreeWaits waits = new(units);
+    private readonly BatchedQuery<Guid, RunInfo> ended = EndedRuns(new(units));
     private byte[]? secret;
 
     /// <summary>The host's defaults; null if it runs in another process.</summary>
@@ -26,27 +26,8 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
         secret ??= await CallerKeys.SecretAsync(units, cancellationToken);
 
     /// <summary>Returns null until a host has accepted the run.</summary>
-    public Task<ToolRun?> FindAsync(Guid id, CancellationToken cancellationToken) =>
-        reads.FindAsync(
-            $"""
-            SELECT tenant, name, status, requester, business_scope, accepted_at, ended_at, COALESCE(ended_at, {Sql.Now}) AS ended_or_now
-            FROM coordination.coord_v1_runs WHERE run_id = {id} AND joined_run_id IS NULL
-            """,
-            row => new ToolRun(
-                id,
-                row.Text("tenant"),
-                row.Text("requester"),
-                row.TextOrNull("business_scope"),
-                row.Time("accepted_at"),
-                row.TimeOrNull("ended_at")
-            )
-            {
-                Name = row.Text("name"),
-                Status = row.Text("status"),
-                Retained = row.Time("ended_or_now") - row.Time("accepted_at") + keepEnded,
-            },
-            cancellationToken
-        );
+    public async Task<ToolRun?> FindAsync(Guid id, CancellationToken cancellationToken) =>
+        (await watch.ReadAsync(id, cancellationToken)).Run;
 
     /// <summary>Returns root runs, the newest first. Null stands for all tenants.</summary>
     public Task<IReadOnlyList<ToolRun>> ListAsync(RunListQuery query, string[]? tenants, int limit, CancellationToken cancellationToken)
@@ -81,13 +62,21 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
     public Task<IReadOnlyList<TreeWait>> WaitsAsync(Guid id, CancellationToken cancellationToken) => waits.OfAsync(id, cancellationToken);
 
     /// <summary>Also finds a conversation's turn that is stored, but that no host has accepted yet.</summary>
-    public async Task<ToolRun?> FindRunOrTurnAsync(Guid id, CancellationToken cancellationToken) =>
-        await FindAsync(id, cancellationToken)
-        ?? await FindUnacceptedTurnAsync(id, cancellationToken)
-        // A host may have accepted the turn between the two queries.
-        ?? await FindAsync(id, cancellationToken);
+    public async Task<ToolRun?> FindRunOrTurnAsync(Guid id, CancellationToken cancellationToken)
+    {
+        var snapshot = await watch.ReadAsync(id, cancellationToken);
+        if (snapshot is not { Run: null, Revision.TurnStatus: not null })
+            return snapshot.Run;
+        // A host may accept the turn between the two queries.
+        return await FindUnacceptedTurnAsync(id, cancellationToken) is { } turn
+            ? turn with
+            {
+                Revision = snapshot.Revision,
+            }
+            : await FindAsync(id, cancellationToken);
+    }
 
-    public Task<ToolRun?> FindUnacceptedTurnAsync(Guid id, CancellationToken cancellationToken) =>
+    private Task<ToolRun?> FindUnacceptedTurnAsync(Guid id, CancellationToken cancellationToken) =>
         reads.FindAsync(
             $"""
             SELECT c.tenant, t.submission, t.sent_at FROM coordination.conversation_turn t JOIN coordination.conversation c ON c.id = t.conversation_id
@@ -125,19 +114,21 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
         return $"{rejected.Reason}: {string.Join("; ", problems)}";
     }
 
-    public async Task<DateTimeOffset?> LastRejectedAsync(Guid id, CancellationToken cancellationToken) =>
-        (await queries.EarlierAsync(id, cancellationToken)).RefusedAt;
-
     /// <summary>Adds the open questions, except the library's own.</summary>
     public async Task<ToolRun> WithQuestionsAsync(ToolRun run, bool withChildRuns, CancellationToken cancellationToken)
     {
-        var (questions, needsPerson) = (new List<RunQuestion>(), false);
+        var (questions, needsPerson, isClaimed) = (new List<RunQuestion>(), false, false);
         var all = withChildRuns ? runs.GetTreeQuestionsAsync(run.Id, cancellationToken) : runs.GetQuestionsAsync(run.Id, cancellationToken);
         foreach (var open in await all)
         {
             var asked = await StepQuestion.OfAsync(reads, open.RunId, open.StepId, cancellationToken);
-            if (asked?.QuestionId != open.QuestionId || await claims.IsTakenAsync(asked.Subject, cancellationToken))
+            if (asked?.QuestionId != open.QuestionId)
                 continue;
+            if (await claims.IsTakenAsync(asked.Subject, cancellationToken))
+            {
+                isClaimed = true;
+                continue;
+            }
             needsPerson = true;
             if (!IsSafeguard(open.QuestionId))
                 questions.Add(
@@ -152,13 +143,30 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
                     }
                 );
         }
-        return run with { Questions = questions, NeedsPerson = needsPerson };
+        return run with { Questions = questions, NeedsPerson = needsPerson, HasClaimedQuestion = isClaimed };
     }
 
     /// <summary>Returns how an ended run ended; null if it has been deleted since. The detail of a failure can quote any error of an agent.</summary>
     public async Task<RunOutcome?> OutcomeAsync(Guid id, bool withDetail, CancellationToken cancellationToken)
     {
-        var run = await queries.FindAsync(id, cancellationToken);
+        var run = await ended.QueryAsync(id, cancellationToken) is [{ Status: not RunInfo.Rejected } found]
+            ? found
+            : await queries.FindAsync(id, cancellationToken);
+        return await OutcomeAsync(id, run, withDetail, cancellationToken) is { } outcome ? outcome with { Cost = run!.Cost.Total } : null;
+    }
+
+    private static BatchedQuery<Guid, RunInfo> EndedRuns(RunQueries queries) =>
+        new(
+            async ids =>
+            {
+                var found = (await queries.EndedAsync([.. ids.Distinct()], CancellationToken.None)).ToLookup(run => run.RunId);
+                return [.. ids.SelectMany((id, index) => found[id].Select(run => (index, run)))];
+            },
+            (id, cancellationToken) => queries.EndedAsync([id], cancellationToken)
+        );
+
+    private async Task<RunOutcome?> OutcomeAsync(Guid id, RunInfo? run, bool withDetail, CancellationToken cancellationToken)
+    {
         // Measure before loading: outputs may have up to 64 MB.
         if (run?.Outputs.Values.Sum(BodyReference.WholeSizeOf) > MaxOutputBytes)
         {

@@ -55,7 +55,7 @@ internal sealed partial class ToolRuns
     {
         if (EntryOf(caller, run) is not { CallerBallots.Count: > 0 } entry)
             return run;
-        var open = await inbox.BallotsOfAsync(run.Id, cancellationToken);
+        var open = run.MayNeedPerson ? await inbox.BallotsOfAsync(run.Id, cancellationToken) : [];
         return run with
         {
             Ballots = open.FindAll(item => entry.Admits(item.Ballot!) && !item.IsAnsweredBy(caller.Viewer.Name)),

@@ -28,7 +28,7 @@ internal sealed partial class ToolRuns
         if (tool.IsConversation)
             throw new ToolRefusal(RefusalCode.NotFound, "This agent holds conversations. Send it a turn instead of starting a run.");
         using var slot = waits.TryTake(caller);
-        var run = await SubmitAsync(caller, tool, request, entry, isBusy: slot is null, cancellationToken);
+        var run = await SubmitAsync(caller, tool, request, entry, isBusy: slot is null, awaitsEnd: wait > TimeSpan.Zero, cancellationToken);
         try
         {
             return await WaitAsync(caller, run, slot is null ? TimeSpan.Zero : wait - time.GetElapsedTime(started), cancellationToken);
@@ -46,12 +46,13 @@ internal sealed partial class ToolRuns
         ToolRequest request,
         AuditEntry entry,
         bool isBusy,
+        bool awaitsEnd,
         CancellationToken cancellationToken
     )
     {
         var call = ToolCall.Of(caller, tool.Name, request, await reads.SecretAsync(cancellationToken));
         entry = entry with { RunId = call.RunId };
-        var run = await reads.FindAsync(call.RunId, cancellationToken);
+        var (_, run, revision, _) = await watch.ReadAsync(call.RunId, cancellationToken);
         // Only a new run is validated: a repeated call gets its run even if the agent's schema has changed since.
         if (run is null)
         {
@@ -75,6 +76,8 @@ internal sealed partial class ToolRuns
                         Identity = caller.IdentityFor(tool),
                     },
                     entry,
+                    revision.RejectedAt,
+                    awaitsEnd,
                     cancellationToken
                 );
             }
@@ -107,10 +110,11 @@ internal sealed partial class ToolRuns
         RunPlan plan,
         ToolRequest request,
         AuditEntry entry,
+        DateTimeOffset? rejectedBefore,
+        bool awaitsEnd,
         CancellationToken cancellationToken
     )
     {
-        var rejectedBefore = await reads.LastRejectedAsync(call.RunId, cancellationToken);
         var options = new SubmitOptions
         {
             RunId = call.RunId,
@@ -138,21 +142,20 @@ internal sealed partial class ToolRuns
         {
             // A concurrent call has started a run of this id with another plan. The caller compares the arguments.
         }
-        var started = time.GetTimestamp();
-        for (var pause = 10; time.GetElapsedTime(started) < ServedTool.LongestWait && !IsStopping; pause = Math.Min(2 * pause, 500))
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(pause), time, cancellationToken);
-            if (await reads.FindAsync(call.RunId, cancellationToken) is { } run)
-                return run;
-            if (await reads.RejectionAsync(call.RunId, rejectedBefore, cancellationToken) is not { } rejection)
-                continue;
-            // The loser of two concurrent submissions is rejected too.
-            if (await reads.FindAsync(call.RunId, cancellationToken) is { } winner)
-                return winner;
-            await audit.WriteAsync(entry with { Outcome = "refused", Detail = "the host rejected the run" }, cancellationToken);
-            throw new ToolRefusal(RefusalCode.Rejected, $"The run was rejected, and nothing was executed. {rejection}.");
-        }
-        throw Undecided(caller, call, "No host has accepted the run yet");
+        var deciding = awaitsEnd
+            ? watch.UntilAsync(call.RunId, IsDecided, ServedTool.LongestWait, cancellationToken)
+            : watch.UntilSoonAsync(call.RunId, IsDecided, ServedTool.LongestWait, cancellationToken);
+        var decided = await deciding ?? throw Undecided(caller, call, "No host has accepted the run yet");
+        if (decided.Run is { } run)
+            return run;
+        var rejection = await reads.RejectionAsync(call.RunId, rejectedBefore, cancellationToken);
+        // The loser of two concurrent submissions is rejected too.
+        if (await reads.FindAsync(call.RunId, cancellationToken) is { } winner)
+            return winner;
+        await audit.WriteAsync(entry with { Outcome = "refused", Detail = "the host rejected the run" }, cancellationToken);
+        throw new ToolRefusal(RefusalCode.Rejected, $"The run was rejected, and nothing was executed. {rejection}.");
+
+        bool IsDecided(RunSnapshot now) => now.Run is not null || now.Revision.RejectedAt > (rejectedBefore ?? DateTimeOffset.MinValue);
     }
 
     private static ToolRefusal Undecided(Caller caller, ToolCall call, string cause) =>

@@ -1,6 +1,5 @@
 using Coordination.Persistence;
 using Coordination.Workers;
-using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Api;
 
@@ -16,19 +15,14 @@ internal sealed partial class ToolRuns(
     PeopleInbox inbox,
     IUnitOfWorkFactory units,
     TimeProvider time,
-    IHostApplicationLifetime lifetime,
+    RunWatch watch,
     WaitLimit waits
 )
 {
-    private static readonly TimeSpan FirstPollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan QuestionPollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan OutageAllowance = TimeSpan.FromSeconds(10);
 
     private readonly AuditTrail audit = new(units);
-    private readonly RunEnds ends = new(new RunQueries(units), time);
-
-    /// <summary>Waits end at shutdown, so that callers get a handle and do not delay it.</summary>
-    private bool IsStopping => lifetime.ApplicationStopping.IsCancellationRequested;
 
     /// <summary>Returns a run's state. For MCP it retries during a short database outage, because those clients stop polling at the first error.</summary>
     public async Task<ToolRun> StateAsync(Caller caller, string? id, TimeSpan wait, CancellationToken cancellationToken)
@@ -44,7 +38,8 @@ internal sealed partial class ToolRuns(
                 using var slot = left > TimeSpan.Zero ? waits.TryTake(caller) : null;
                 return await WaitAsync(caller, run, slot is null ? TimeSpan.Zero : left, cancellationToken);
             }
-            catch (Exception error) when (Outage.Is(error) && caller.IsMcp && time.GetElapsedTime(started) < OutageAllowance && !IsStopping)
+            catch (Exception error)
+                when (Outage.Is(error) && caller.IsMcp && time.GetElapsedTime(started) < OutageAllowance && !watch.IsStopping)
             {
                 await Task.Delay(QuestionPollInterval, time, cancellationToken);
             }
@@ -62,7 +57,7 @@ internal sealed partial class ToolRuns(
         string id,
         TimeSpan wait,
         CancellationToken cancellationToken
-    ) => (await WaitAsync(caller, await OwnAsync(caller, id, cancellationToken), wait, cancellationToken), IsStopping);
+    ) => (await WaitAsync(caller, await OwnAsync(caller, id, cancellationToken), wait, cancellationToken), watch.IsStopping);
 
     /// <summary>Requests cancellation, unless the run has ended. The history of its conversation keeps the message of a turn that is interrupted.</summary>
     public async Task CancelAsync(Caller caller, string? id, CancellationToken cancellationToken, bool interrupts = false)
@@ -113,24 +108,29 @@ internal sealed partial class ToolRuns(
     private async Task<ToolRun> WaitAsync(Caller caller, ToolRun run, TimeSpan wait, CancellationToken cancellationToken)
     {
         var started = time.GetTimestamp();
-        for (
-            var pause = FirstPollInterval;
-            run.EndedAt is null;
-            pause = 2 * pause < QuestionPollInterval ? 2 * pause : QuestionPollInterval
-        )
+        while (run.EndedAt is null)
         {
-            run = await WithBallotsAsync(caller, await WithQuestionsAsync(caller, run, cancellationToken), cancellationToken);
+            run = await WithBallotsAsync(
+                caller,
+                run.MayNeedPerson ? await WithQuestionsAsync(caller, run, cancellationToken) : run,
+                cancellationToken
+            );
             var left = wait - time.GetElapsedTime(started);
             // A caller that cannot answer would only ask again at once. An MCP client lets a model decide that.
-            if ((caller.IsMcp ? run.NeedsPerson : run.Questions.Count > 0 || run.Ballots?.Count > 0) || left <= TimeSpan.Zero || IsStopping)
+            if (
+                (caller.IsMcp ? run.NeedsPerson : run.Questions.Count > 0 || run.Ballots?.Count > 0)
+                || left <= TimeSpan.Zero
+                || watch.IsStopping
+            )
                 return run;
-            await ends.WaitAsync(run.Id, left < pause ? left : pause, cancellationToken);
-            run = await reads.FindRunOrTurnAsync(run.Id, cancellationToken) ?? throw Unknown();
+            var timeout = run.HasClaimedQuestion && QuestionPollInterval < left ? QuestionPollInterval : left;
+            var changed = await watch.ChangeAsync(run.Id, run.Revision, timeout, cancellationToken);
+            run = changed?.Run ?? await reads.FindRunOrTurnAsync(run.Id, cancellationToken) ?? throw Unknown();
         }
         // A caller with a role could read the detail in the monitor too.
         var outcome = await reads.OutcomeAsync(run.Id, withDetail: caller.Viewer.Roles.Count > 0, cancellationToken) ?? throw Unknown();
         if (outcome.Output is not null)
-            await audit.WriteAsync(
+            await audit.WriteWithOthersAsync(
                 new AuditEntry(caller.Viewer, AuditKind.PayloadRead, $"output of run {run.Id}", run.Id, "done"),
                 cancellationToken
             );

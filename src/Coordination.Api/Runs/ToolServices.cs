@@ -13,6 +13,7 @@ internal static class ToolServices
         services.AddOperationsSchema();
         services.TryAddSingleton<MonitorOptions>();
         services.TryAddSingleton<Reads>();
+        services.TryAddSingleton<RunWatch>();
         services.TryAddSingleton<ToolRunReads>();
         services.TryAddSingleton<UploadLimit>();
         return services;

@@ -9,6 +9,8 @@ namespace Coordination.Api;
 /// <summary>The listed tools, completed with the schemas that their agents have announced.</summary>
 internal sealed class ToolCatalog(IReadOnlyList<ServedTool> tools, Reads reads)
 {
+    private readonly BatchedQuery<string[], AnnouncedContract> contracts = new(requests => ReadAsync(reads, requests));
+
     public IReadOnlyList<ServedTool> Tools => tools;
 
     public ServedTool? Find(string? name) => tools.FirstOrDefault(tool => tool.Name == name);
@@ -19,33 +21,39 @@ internal sealed class ToolCatalog(IReadOnlyList<ServedTool> tools, Reads reads)
     public async Task<ResolvedTool> ResolveAsync(ServedTool tool, CancellationToken cancellationToken) =>
         (await ResolveAsync(one => ReferenceEquals(one, tool), cancellationToken))[0];
 
-    /// <summary>Reads the registry on every call, so that a deployment of an agent shows at once on all hosts.</summary>
+    /// <summary>Reads the registry on every call, so that a deployment of an agent shows at once on all hosts. Concurrent calls share the query.</summary>
     public async Task<IReadOnlyList<ResolvedTool>> ResolveAsync(Func<ServedTool, bool> filter, CancellationToken cancellationToken)
     {
         var chosen = tools.Where(filter).ToList();
         string[] types = [.. chosen.SelectMany(StepsWithSchemas).Select(step => step.AgentType)];
-        Sql query = $"""
+        var announced = types.Length == 0 ? [] : await contracts.QueryAsync(types, cancellationToken);
+        return chosen.ConvertAll(tool => Resolve(tool, announced));
+    }
+
+    private static async Task<IReadOnlyList<(int Index, AnnouncedContract Row)>> ReadAsync(Reads reads, IReadOnlyList<string[]> requests)
+    {
+        string[] types = [.. requests.SelectMany(request => request).Distinct(StringComparer.Ordinal)];
+        var announced = await reads.QueryOftenAsync(
+            $"""
             SELECT agent_type, contract, input_schema, output_schema, COALESCE(retired_from <= {Sql.Now}, FALSE) AS is_retired,
               deprecated_from IS NOT NULL AS is_deprecated, announced_at
             FROM coordination.coord_v1_agent_contracts WHERE agent_type {types:in} ORDER BY contract
-            """;
-        var announced =
-            types.Length == 0
-                ? []
-                : await reads.QueryAsync(
-                    query,
-                    row => new AnnouncedContract(
-                        row.Text("agent_type"),
-                        row.Text("contract"),
-                        Schema(row.TextOrNull("input_schema")),
-                        Schema(row.TextOrNull("output_schema")),
-                        row.Bool("is_retired"),
-                        row.Bool("is_deprecated"),
-                        row.TimeOrNull("announced_at")
-                    ),
-                    cancellationToken
-                );
-        return chosen.ConvertAll(tool => Resolve(tool, announced));
+            """,
+            row => new AnnouncedContract(
+                row.Text("agent_type"),
+                row.Text("contract"),
+                Schema(row.TextOrNull("input_schema")),
+                Schema(row.TextOrNull("output_schema")),
+                row.Bool("is_retired"),
+                row.Bool("is_deprecated"),
+                row.TimeOrNull("announced_at")
+            ),
+            CancellationToken.None
+        );
+        return
+        [
+            .. requests.SelectMany((request, index) => announced.Where(one => request.Contains(one.AgentType)).Select(one => (index, one))),
+        ];
     }
 
     /// <summary>Returns the steps whose agents' schemas matter. In a plan, a schema only gives defaults for the names of locks.</summary>

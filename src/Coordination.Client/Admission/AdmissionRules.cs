@@ -33,6 +33,14 @@ internal static class AdmissionRules
     public static readonly AdmissionLimit AgentDefault = new("api-default:agent", 10_000, null);
     public static readonly AdmissionLimit CallerDefault = new("api-default:caller", 100, Money.Micro(100m));
 
+    /// <summary>Extends the order of <see cref="BoundsOf"/> to the bounds of several submissions: callers, then teams, then agent types.</summary>
+    public static readonly IComparer<AdmissionBound> LockOrder = Comparer<AdmissionBound>.Create(
+        (one, other) =>
+            (one.Scope == AdmissionScope.Agent).CompareTo(other.Scope == AdmissionScope.Agent) is not 0 and var order
+                ? order
+                : string.CompareOrdinal(one.Bucket, other.Bucket)
+    );
+
     public static string IdOf(AdmissionScope scope, string name) => $"{EnumNames.Of(scope)}:{name}";
 
     /// <summary>Returns the bounds in the order in which every process locks them.</summary>

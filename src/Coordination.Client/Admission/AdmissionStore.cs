@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Text.Json;
 using Coordination.Persistence;
 
 namespace Coordination.Client;
@@ -38,6 +39,28 @@ internal abstract class AdmissionStore
     /// <summary>Takes a slot, unless the request repeats or joins an accepted one. The last statement may select a refusal.</summary>
     /// <returns>The statements; the column <c>verdict</c> is <see cref="Admitted"/>, <see cref="Spending"/> or <c>runs</c>.</returns>
     public abstract IEnumerable<Sql> Take(AdmissionRequest request, AdmissionBound bound, bool mayLock);
+
+    /// <summary>Takes slots on PostgreSQL in the given order, and selects the verdict of each. The lock timeout lasts for the transaction.</summary>
+    public static Sql TakeMany(IEnumerable<(AdmissionRequest Request, AdmissionBound Bound)> slots, TimeSpan lockTimeout)
+    {
+        var rows = JsonSerializer.Serialize(
+            slots.Select(slot => new
+            {
+                run = slot.Request.Submission.RunId,
+                tenant = slot.Request.Tenant,
+                requester = slot.Request.Submission.Requester,
+                scope = slot.Request.Submission.BusinessScope,
+                bucket = slot.Bound.Bucket,
+                runs = slot.Bound.Runs?.MaxRuns,
+                usd = slot.Bound.Spending?.MaxMicroUsd,
+            })
+        );
+        return $"""
+            SELECT coordination.admission_take(s.run, s.tenant, s.requester, s.scope, s.bucket, s.runs, s.usd, TRUE) AS verdict
+            FROM json_to_recordset(CAST({rows} AS json)) AS s(run uuid, tenant text, requester text, scope text, bucket text, runs integer, usd bigint)
+            WHERE (SELECT set_config('lock_timeout', CAST({(long)lockTimeout.TotalMilliseconds} AS text), TRUE)) IS NOT NULL
+            """;
+    }
 
     /// <summary>Records refusals for the monitor.</summary>
     public abstract Sql Refused(string limitId, int times);

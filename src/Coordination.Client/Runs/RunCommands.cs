@@ -164,14 +164,18 @@ internal sealed class RunCommands(IUnitOfWorkFactory units, EnvelopeFactory enve
     /// <param name="urgent">Whether the message has priority over others.</param>
     /// <param name="sentBy">The team on whose behalf a host sends the message; null if it sends in its own name.</param>
     /// <exception cref="ArgumentException">The message breaks its contract. It would become a dead letter, and the caller would not notice.</exception>
-    public static void Send(IUnitOfWork work, object message, Envelope envelope, bool urgent = false, string? sentBy = null)
+    public static void Send(IUnitOfWork work, object message, Envelope envelope, bool urgent = false, string? sentBy = null) =>
+        work.Send(Team.SentBy(sentBy, Outgoing(message, envelope) with { Urgent = urgent }));
+
+    /// <exception cref="ArgumentException">The message violates its contract.</exception>
+    public static OutgoingMessage Outgoing(object message, Envelope envelope)
     {
         if (ContractReader.Check(message) is [var problem, ..])
         {
             throw new ArgumentException(problem.Message, nameof(message));
         }
 
-        work.Send(Team.SentBy(sentBy, ContractOutgoing.To(Wire.RunsEndpoint, message, envelope) with { Urgent = urgent }));
+        return ContractOutgoing.To(Wire.RunsEndpoint, message, envelope);
     }
 
     /// <summary>Serializes an answer as the agent will get it.</summary>

@@ -4,7 +4,7 @@ using Coordination.Persistence;
 
 namespace Coordination.Client;
 
-/// <summary>Admits a submission, and commits it in a transaction of its own.</summary>
+/// <summary>Admits a submission and commits it, outside the application's transactions.</summary>
 internal sealed class RunSubmissions(
     IUnitOfWorkFactory units,
     SubmissionBuilder builder,
@@ -13,6 +13,8 @@ internal sealed class RunSubmissions(
     AdmissionGate admission
 )
 {
+    private readonly SubmissionGroups groups = new(units);
+
     public RecentSubmissions Recent { get; } = new();
 
     public async Task<Guid> SubmitAsync(
@@ -52,37 +54,23 @@ internal sealed class RunSubmissions(
         params Statement?[] alongside
     )
     {
-        await using var work = units.Create();
-        RunCommands.Send(work, submission.Message, envelope);
-        foreach (var statement in alongside.OfType<Statement>())
-        {
-            work.Execute(statement);
-        }
-
+        var (message, statements) = (RunCommands.Outgoing(submission.Message, envelope), alongside.OfType<Statement>().ToArray());
         try
         {
-            if (request is not null && await admission.BoundsAsync(request, within: null, cancellationToken) is { Count: > 0 } bounds)
+            var bounds = request is null ? [] : await admission.BoundsAsync(request, within: null, cancellationToken);
+            var fitsGroup = bounds.Count > 0 && submission.Bodies.Count == 0 && !units.Dialect.IsSqlite;
+            if (!fitsGroup || !await groups.TryCommitAsync(request!, bounds, message, statements, cancellationToken))
             {
-                if (
-                    await admission.TakeAsync(AdmissionGate.In<string>(work), request, bounds, mayLock: true, cancellationToken) is
-                    { } refusal
-                )
-                {
-                    throw refusal;
-                }
-
-                // A refused submission must leave no large inputs behind, so they join its transaction.
-                foreach (var insertion in BodyStore.Insertions(work.Dialect, submission.Message.RunId, submission.Bodies, isPayload: true))
-                {
-                    work.Execute(insertion);
-                }
+                await using var work = units.Create();
+                work.Send(message);
+                Array.ForEach(statements, work.Execute);
+                await (
+                    bounds.Count > 0
+                        ? AdmitAsync(work, submission, request!, bounds, cancellationToken)
+                        : bodies.StoreAsync(submission.Message.RunId, submission.Bodies, isPayload: true, cancellationToken)
+                );
+                await work.CommitAsync(cancellationToken);
             }
-            else
-            {
-                await bodies.StoreAsync(submission.Message.RunId, submission.Bodies, isPayload: true, cancellationToken);
-            }
-
-            await work.CommitAsync(cancellationToken);
         }
         catch (Exception error) when (DatabaseSetup.FaultOf(error) is { } fault)
         {
@@ -95,5 +83,25 @@ internal sealed class RunSubmissions(
         }
 
         Failpoint.Hit(Failpoints.Accepted);
+    }
+
+    private async Task AdmitAsync(
+        IUnitOfWork work,
+        LightSubmission submission,
+        AdmissionRequest request,
+        IReadOnlyList<AdmissionBound> bounds,
+        CancellationToken cancellationToken
+    )
+    {
+        if (await admission.TakeAsync(AdmissionGate.In<string>(work), request, bounds, mayLock: true, cancellationToken) is { } refusal)
+        {
+            throw refusal;
+        }
+
+        // A refused submission must leave no large inputs behind, so they join its transaction.
+        foreach (var insertion in BodyStore.Insertions(work.Dialect, submission.Message.RunId, submission.Bodies, isPayload: true))
+        {
+            work.Execute(insertion);
+        }
     }
 }

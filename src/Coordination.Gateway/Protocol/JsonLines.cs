@@ -92,12 +92,19 @@ internal sealed class JsonLines : IAsyncDisposable
     {
         try
         {
-            await foreach (var line in outgoing.Reader.ReadAllAsync())
+            // The lines that are already queued share one system call, and wake the program once.
+            var buffered = new BufferedStream(stream, UsualBytes);
+            while (await outgoing.Reader.WaitToReadAsync())
             {
-                await stream.WriteAsync(line);
+                while (outgoing.Reader.TryRead(out var line))
+                {
+                    await buffered.WriteAsync(line);
+                }
+
+                await buffered.FlushAsync();
             }
         }
-        catch (Exception error) when (error is IOException or ObjectDisposedException)
+        catch (Exception error) when (error is IOException or ObjectDisposedException or NotSupportedException)
         {
             // The reader reports the loss.
             outgoing.Writer.TryComplete();

@@ -13,6 +13,14 @@ internal sealed class AuditTrail(IUnitOfWorkFactory units) : IAuditTrail
     /// <summary>Writes an entry that belongs to no change, such as a read.</summary>
     public Task WriteAsync(AuditEntry entry, CancellationToken ct) => units.ExecuteAsync(Line(entry), ct);
 
+    /// <summary>As <see cref="WriteAsync"/>, in a commit that concurrent requests share.</summary>
+    public async Task WriteWithOthersAsync(AuditEntry entry, CancellationToken ct)
+    {
+        await using var work = units.Create();
+        work.Execute(Line(entry));
+        await work.CommitAsync(ct);
+    }
+
     /// <summary>Commits a change together with its entry, or records its refusal. Returns false if there was nothing to change.</summary>
     /// <param name="entry">What is attempted.</param>
     /// <param name="change">Writes the change, and returns the entry with its details; null if there is nothing to change.</param>

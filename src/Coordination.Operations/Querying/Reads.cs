@@ -15,6 +15,7 @@ internal sealed class Reads : IQueries, IAsyncDisposable
     private readonly IUnitOfWorkFactory units;
     private readonly NpgsqlDataSource? own;
     private readonly PostgresPool? pool;
+    private readonly TimeSpan timeout;
 
     /// <summary>
     /// Precedes each query in its batch, which is one transaction and one round trip. The settings end with that transaction, so they work through a
@@ -24,7 +25,7 @@ internal sealed class Reads : IQueries, IAsyncDisposable
 
     public Reads(IUnitOfWorkFactory units, MonitorOptions options, IOptions<PostgresStoreOptions> postgres)
     {
-        this.units = units;
+        (this.units, timeout) = (units, options.ReadTimeout);
         limits =
             "SELECT set_config('transaction_read_only', 'on', true), set_config('lock_timeout', '1000', true), "
             + $"set_config('statement_timeout', '{(int)options.ReadTimeout.TotalMilliseconds}', true)";
@@ -57,6 +58,24 @@ internal sealed class Reads : IQueries, IAsyncDisposable
         catch (PostgresException error) when (PostgresPool.MayRepeat(error, isUncommitted: true))
         {
             return await QueryOnceAsync(statement, read, cancellationToken);
+        }
+    }
+
+    /// <summary>
+    /// Runs a query that many requests share. It uses the store's connections, which keep its plan, and so it must be a cheap lookup that runs a
+    /// bounded number of times at once.
+    /// </summary>
+    public async Task<IReadOnlyList<T>> QueryOftenAsync<T>(Sql query, Func<Row, T> read, CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(pool is null ? Timeout.InfiniteTimeSpan : timeout);
+        try
+        {
+            return await units.QueryAsync(query.For(Dialect) with { IsFrequent = true }, Dialect.ByName(read), limit.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new NpgsqlException("The database has not responded in time.", new TimeoutException());
         }
     }
 

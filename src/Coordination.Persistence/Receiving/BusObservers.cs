@@ -11,7 +11,7 @@ namespace Coordination.Persistence;
 /// Finds out whether the application watches MassTransit's pipeline, with an observer or through MassTransit's own spans or metrics. It would
 /// miss the messages of batches. MassTransit exposes no list of observers, so they are found by reflection; what is not found counts as in use.
 /// </summary>
-internal sealed class BusObservers(IHostConfiguration host)
+internal sealed class BusObservers(IHostConfiguration host, ReleaseDefaults? defaults)
 {
     private static readonly FieldInfo? ReceiveCounter = typeof(LogContextInstrumentationExtensions).GetField(
         "_receiveTotal",
@@ -32,7 +32,10 @@ internal sealed class BusObservers(IHostConfiguration host)
         receive?.All(static observer => observer is AcknowledgedFailpoint) is true
         && consume is { Count: 0 }
         && configuration is { Count: 0 }
-        && !DeliverySpan.IsMassTransitTraced
+        && (defaults is { BatchesWithTelemetry: true } || HasNoTelemetry);
+
+    private static bool HasNoTelemetry =>
+        !DeliverySpan.IsMassTransitTraced
         && ReceiveCounter is not null
         && ReceiveCounter.GetValue(null) is not Instrument { Enabled: true };
 

@@ -115,6 +115,11 @@ internal sealed class LocalEndpoints(IServiceProvider services)
         units is PostgresStore { Options.MostInCommit: > 1 } store
         && contribution.ConcurrentMessageLimit > 1
         && contribution.CreateBatchHandler(services) is { } handler
-            ? ActivatorUtilities.CreateInstance<BatchLoop>(services, handler, new BusObservers(host), store)
+            ? ActivatorUtilities.CreateInstance<BatchLoop>(
+                services,
+                handler,
+                new BusObservers(host, services.GetService<ReleaseDefaults>()),
+                store
+            )
             : null;
 }

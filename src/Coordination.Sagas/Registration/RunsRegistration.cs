@@ -76,6 +76,7 @@ public static class RunsRegistration
             {
                 Recent =
                     services.GetRequiredService<IUnitOfWorkFactory>() is PostgresStore ? services.GetRequiredService<RecentRuns>() : null,
+                FreeScopes = services.GetRequiredService<IUnitOfWorkFactory>() is PostgresStore store ? new FreeScopes(store) : null,
                 Admission = new AdmissionGate(
                     services.GetRequiredService<IUnitOfWorkFactory>(),
                     services.GetRequiredService<TimeProvider>()

@@ -136,6 +136,8 @@ internal sealed class RunAdmission(
     {
         if (submission.BusinessScope is not { } scope)
             return null;
+        if (store.FreeScopes is { } scopes && await scopes.IsFreeAsync(submission, delivery.Cause.Tenant, delivery.Token))
+            return null;
         if (await RunJoins.FindAsync(submission.RunId, delivery) is { } joined)
             return (joined.RunId, false, joined.WatchedBy);
         return await store.RunOfScopeAsync(delivery.Work, delivery.Cause.Tenant, submission.Requester, scope, delivery.Token);

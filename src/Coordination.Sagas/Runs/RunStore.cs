@@ -16,8 +16,16 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
     /// <summary>Null for a store without batches.</summary>
     public RecentRuns? Recent { get; init; }
 
+    /// <summary>Null for a store without batches.</summary>
+    public FreeScopes? FreeScopes { get; init; }
+
     /// <summary>Null for a store without admission limits.</summary>
     public AdmissionGate? Admission { get; init; }
+
+    private const string ReleaseScopes = """
+        DELETE FROM coordination.run_scope s USING {rows}
+        WHERE s.tenant = r."tenant" AND s.requester = r."requester" AND s.scope = r."scope" AND s.run_id = r."run"
+        """;
 
     private volatile KnownAgents met = KnownAgents.None;
     private readonly string readTypes = $"""
@@ -319,7 +327,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
         work.Execute(Scope(takeScope, tenant, requester, scope, runId));
 
     public void ReleaseScope(IUnitOfWork work, string tenant, string requester, string scope, Guid runId) =>
-        work.Execute(Scope(releaseScope, tenant, requester, scope, runId));
+        work.Execute(Scope(releaseScope, tenant, requester, scope, runId) with { ForMany = ReleaseScopes });
 
     public void Joined(IUnitOfWork work, Guid runId, Guid joined) =>
         work.Execute(new Statement(join, ("run", runId, ColumnKind.Uuid), ("joined", joined, ColumnKind.Uuid)));

@@ -44,6 +44,7 @@ internal sealed record ReleaseDefaults(string Release)
             MarksChatMessages = true,
             FollowsA2A = true,
             HonorsIdempotencyKeys = true,
+            BatchesWithTelemetry = true,
         };
 
     public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Newest];
@@ -133,6 +134,9 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether <c>Idempotency-Key</c> counts on every route that changes something, and not only for a new run.</summary>
     public bool HonorsIdempotencyKeys { get; private init; }
+
+    /// <summary>Whether messages are handled in batches although MassTransit's spans or metrics, which then miss them, have a listener.</summary>
+    public bool BatchesWithTelemetry { get; private init; }
 
     /// <summary>Returns null if this release does not know them.</summary>
     public static ReleaseDefaults? Find(string release) => All.FirstOrDefault(defaults => defaults.Release == release.Trim());

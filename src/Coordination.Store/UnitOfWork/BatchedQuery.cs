@@ -11,13 +11,13 @@ internal sealed class BatchedQuery<TRequest, TRow>
 
     private readonly Gatherer<Pending> pending;
     private readonly Func<IReadOnlyList<TRequest>, Task<IReadOnlyList<(int Index, TRow Row)>>> together;
-    private readonly Func<TRequest, CancellationToken, Task<IReadOnlyList<TRow>>> separately;
+    private readonly Func<TRequest, CancellationToken, Task<IReadOnlyList<TRow>>>? separately;
 
     /// <param name="together">Returns the rows of all requests, each with the index of its request.</param>
-    /// <param name="separately">Returns the rows of one request.</param>
+    /// <param name="separately">Returns the rows of one request. Omit it if no request can cause a failure: every caller then gets the error.</param>
     public BatchedQuery(
         Func<IReadOnlyList<TRequest>, Task<IReadOnlyList<(int Index, TRow Row)>>> together,
-        Func<TRequest, CancellationToken, Task<IReadOnlyList<TRow>>> separately
+        Func<TRequest, CancellationToken, Task<IReadOnlyList<TRow>>>? separately = null
     )
     {
         (this.together, this.separately) = (together, separately);
@@ -30,7 +30,7 @@ internal sealed class BatchedQuery<TRequest, TRow>
         var one = new Pending(request);
         pending.Add(one);
         return await one.Rows.Task.WaitAsync(cancellationToken).ConfigureAwait(false)
-            ?? await separately(request, cancellationToken).ConfigureAwait(false);
+            ?? await separately!(request, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task RunAsync(IReadOnlyList<Pending> batch)
@@ -39,6 +39,15 @@ internal sealed class BatchedQuery<TRequest, TRow>
         try
         {
             rows = (await together([.. batch.Select(one => one.Request)]).ConfigureAwait(false)).ToLookup(one => one.Index, one => one.Row);
+        }
+        catch (Exception error) when (separately is null)
+        {
+            foreach (var one in batch)
+            {
+                one.Rows.SetException(error);
+            }
+
+            return;
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {

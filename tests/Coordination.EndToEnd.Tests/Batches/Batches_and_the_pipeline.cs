@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Coordination.EndToEnd.Tests.CommonDay;
 using Coordination.Persistence;
 using Coordination.Testing;
@@ -82,6 +83,30 @@ public sealed class Batches_and_the_pipeline
         observer.Contracts.Count(contract => contract.StartsWith("step.completed", StringComparison.Ordinal)).ShouldBe(3);
     }
 
+    [Theory, InlineData("0.5", false), InlineData("0.6", true)]
+    public async Task Exported_telemetry_leaves_the_batches_on_under_the_new_defaults(string defaults, bool hasBatches)
+    {
+        var traces = new ConcurrentBag<ActivityTraceId>();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name is "MassTransit" or PersistenceMetrics.Name,
+            Sample = (ref _) => ActivitySamplingResult.AllDataAndRecorded,
+            ActivityStopped = span =>
+            {
+                if (span.GetTagItem("coordination.run_id") is not null)
+                    traces.Add(span.TraceId);
+            },
+        };
+        ActivitySource.AddActivityListener(listener);
+        await using var fleet = await StartAsync(_ => { }, defaults);
+
+        await fleet.EndsAsync([await fleet.SubmitAsync(Courier.Chain(3))]);
+
+        fleet.All<PersistenceMetrics>().ShouldAllBe(process => process.BatchedTotal > 0 == hasBatches);
+        traces.Count.ShouldBeGreaterThan(3);
+        traces.Distinct().ShouldHaveSingleItem();
+    }
+
     [Fact]
     public async Task A_worker_that_claims_ahead_never_runs_more_steps_than_it_has_slots()
     {
@@ -110,9 +135,9 @@ public sealed class Batches_and_the_pipeline
         counts.Max().ShouldBeLessThanOrEqualTo(2);
     }
 
-    private static async Task<Fleet> StartAsync(Action<IServiceCollection> each)
+    private static async Task<Fleet> StartAsync(Action<IServiceCollection> each, string? defaults = null)
     {
-        var fleet = await Fleet.StartAsync(Token, runs => runs.QueueAllowance = Fleet.Soon, each);
+        var fleet = await Fleet.StartAsync(Token, runs => runs.QueueAllowance = Fleet.Soon, each, defaults);
         await fleet.WorkAsync(services => services.AddAgent<Courier>(Courier.Type, agent => agent.Concurrency = 128), Courier.Type);
         return fleet;
     }

@@ -22,6 +22,8 @@ internal sealed class Fleet : IAsyncDisposable
     private Fleet(Uri broker, string database, IHost host, Action<IServiceCollection>? each) =>
         (this.broker, this.database, this.host, this.each) = (broker, database, host, each);
 
+    private string? Defaults { get; init; }
+
     public Uri Broker => broker;
 
     public string Database => database;
@@ -42,7 +44,8 @@ internal sealed class Fleet : IAsyncDisposable
     public static async Task<Fleet> StartAsync(
         CancellationToken ct,
         Action<RunsOptions>? runs = null,
-        Action<IServiceCollection>? each = null
+        Action<IServiceCollection>? each = null,
+        string? defaults = null
     )
     {
         var amqp = await (await TestServers.Rabbit(ct)).NewVirtualHostAsync(ct);
@@ -61,17 +64,18 @@ internal sealed class Fleet : IAsyncDisposable
                 {
                     options.QueueAllowance = TimeSpan.FromMilliseconds(200);
                     runs?.Invoke(options);
-                })
+                }),
+            defaults
         );
         await runsHost.Services.MigrateFromTemplateAsync(ct);
         await runsHost.StartAsync(ct);
-        return new Fleet(amqp, store, runsHost, each);
+        return new Fleet(amqp, store, runsHost, each) { Defaults = defaults };
     }
 
     /// <summary>Starts a process with agents; returns when the fleet knows them.</summary>
     public async Task<IHost> WorkAsync(Action<IServiceCollection> agents, params string[] types)
     {
-        var worker = Build(broker, database, builder => (agents + each)(builder.Services), _ => { });
+        var worker = Build(broker, database, builder => (agents + each)(builder.Services), _ => { }, Defaults);
         workers.Add(worker);
         await worker.StartAsync();
         await Eventually.Until(
@@ -122,10 +126,12 @@ internal sealed class Fleet : IAsyncDisposable
     public Task UntilAsync(long count, string view, string condition) =>
         Eventually.Until(async () => await CountAsync(view, condition) == count, Soon, $"{count} of {view} where {condition}");
 
-    private static IHost Build(Uri broker, string database, Action<HostApplicationBuilder> parts, Action<CoordinationBuilder> more)
+    private static IHost Build(Uri broker, string database, Action<HostApplicationBuilder> parts, Action<CoordinationBuilder> more, string? defaults = null)
     {
         var builder = Microsoft.Extensions.Hosting.Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
+        if (defaults is not null)
+            builder.Services.AddCoordinationDefaults(defaults);
         builder.Services.AddCoordination(backbone =>
         {
             backbone.UseRabbitMq(broker.ToString()).UsePostgres(database);
