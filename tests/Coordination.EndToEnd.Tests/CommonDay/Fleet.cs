@@ -126,7 +126,13 @@ internal sealed class Fleet : IAsyncDisposable
     public Task UntilAsync(long count, string view, string condition) =>
         Eventually.Until(async () => await CountAsync(view, condition) == count, Soon, $"{count} of {view} where {condition}");
 
-    private static IHost Build(Uri broker, string database, Action<HostApplicationBuilder> parts, Action<CoordinationBuilder> more, string? defaults = null)
+    private static IHost Build(
+        Uri broker,
+        string database,
+        Action<HostApplicationBuilder> parts,
+        Action<CoordinationBuilder> more,
+        string? defaults = null
+    )
     {
         var builder = Microsoft.Extensions.Hosting.Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
