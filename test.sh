@@ -22,7 +22,7 @@ COORDINATION_LLAMA_SERVER or on the PATH. Without one, micromamba installs it fr
 These options also check and test both SDKs. Unless COORDINATION_PYTHON and COORDINATION_PYTHON_LANGGRAPH name interpreters,
 micromamba installs the two environments of sdks/python into artifacts/python and artifacts/python-langgraph (600 MB).
 Unless COORDINATION_NODE and COORDINATION_NODE_NEWEST name programs with npm in their folders, it installs Node.js 22 and 26 into
-artifacts/node and artifacts/node-newest (300 MB).
+artifacts/node and artifacts/node-newest (300 MB). It installs Helm and kubectl into artifacts/kubernetes unless they are on the PATH.
 
   --check         what to run before a commit, in about five minutes: formatting, an incremental build of every project, the
                   tests of the code's structure and of the manual's pages, and every other quick test that needs no server
@@ -61,8 +61,10 @@ artifacts/node and artifacts/node-newest (300 MB).
                     models      a real llama.cpp server with a random-weight model: costs, a full context, killed servers and workers
                     sdks        2,000 random programs in each SDK, killed and frozen gateways and programs, and the gateway's benchmark
                     packages    two builds of one commit, compared
+                    kubernetes  the Helm chart on a cluster: upgrades, deleted pods, a broken release and scaling, under load
                     native      all broker and database tests on native servers
                     newest      the tests that depend on a server's version, on PostgreSQL 18 and RabbitMQ 4.2
+                  "kubernetes" needs Docker, KUBECONFIG and COORDINATION_KUBERNETES_LOAD: see CONTRIBUTING.md.
                   "newest" installs its servers into artifacts/newest-servers with micromamba, from conda-forge. If
                   COORDINATION_TEST_RABBITMQ and COORDINATION_TEST_POSTGRES name running servers, it uses those instead,
                   omits the tests that start a server, and records nothing. See CONTRIBUTING.md.
@@ -236,6 +238,14 @@ install_model_server() {
     step llama micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge 'llama.cpp=9222=cpu*'
 }
 
+install_helm() {
+    local prefix=$PWD/artifacts/kubernetes
+    export PATH=$PATH:$prefix/bin
+    if command -v helm >/dev/null && command -v kubectl >/dev/null; then return 0; fi
+    command -v micromamba >/dev/null || die "install Helm and kubectl, or micromamba, https://mamba.readthedocs.io"
+    step helm micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge kubernetes-helm=4 kubernetes-client=1.34
+}
+
 # install_python <variable that names a Python instead> <suffix of the environment>
 install_python() {
     local prefix=$PWD/artifacts/python$2 wanted=sdks/python/environment$2.yml
@@ -316,7 +326,8 @@ check_python() (
     step template-format "$python" -m ruff format --check --no-cache --config pyproject.toml "$templates/python"
     step template-lint "$python" -m ruff check --no-cache --config pyproject.toml "$templates/python"
     step template-types env MYPYPATH=src "$python" -m mypy "$templates/python"
-    local more=(../../samples/Trip ../../tests/Coordination.Gateway.Tests/programs/python/parity ../../bench/Coordination.Bench/Peers/others/agents.py)
+    local more=(../../samples/Trip ../../tests/Coordination.Gateway.Tests/programs/python/parity ../../bench/Coordination.Bench/Peers/others/agents.py
+        ../../tests/Coordination.Packages.Tests/Kubernetes/programs)
     step trip-format "$python" -m ruff format --check --no-cache --config pyproject.toml "${more[@]}"
     step trip-lint "$python" -m ruff check --no-cache --config pyproject.toml --extend-ignore D1 "${more[@]}"
     step trip-types env MYPYPATH=src "$python" -m mypy ../../samples/Trip
@@ -472,6 +483,8 @@ if [ "$want" = check ]; then
     exec "$run" check
 fi
 if [ "$want" = unit ]; then
+    install_helm
+    test_alerts
     build
     exec "$run" unit ${shard:+--shard "$shard"}
 fi
@@ -487,6 +500,7 @@ install_browser
 install_pika
 install_pgbouncer
 install_nginx
+install_helm
 test_alerts
 build
 if [ ${#unsteady[@]} -gt 0 ]; then exec "$run" unsteady "$first" "${unsteady[@]}"; fi

@@ -8,6 +8,10 @@ case ${1-}:$# in
     # Suites count up from the seed, so the seeds of two runs are far apart.
     export COORDINATION_SEED=${SEED:-$((GITHUB_RUN_NUMBER % 9000 * 100000 + 100000))}
     echo "COORDINATION_SEED=$COORDINATION_SEED ./test.sh --full $2" | tee -a "$GITHUB_STEP_SUMMARY"
+    if [ "$2" = kubernetes ]; then
+      export KUBECONFIG=$RUNNER_TEMP/kubeconfig COORDINATION_KUBERNETES_LOAD='kind load docker-image'
+      kind create cluster --wait 5m
+    fi
     exec ./test.sh --full "$2"
     ;;
   save:1)

@@ -58,8 +58,8 @@ publish_image() {
     fail "Set the repository's variables IMAGE_USER and IMAGE. IMAGE has a registry and no tag, as in docker.io/team/coordination-command."
   local image=$IMAGE:$version
   docker login "${IMAGE%%/*}" --username "$IMAGE_USER" --password-stdin <<<"$IMAGE_TOKEN"
-  docker import --platform linux/amd64 "coordination-$version-linux-x64.tar.gz" "$image-amd64"
-  docker import --platform linux/arm64 "coordination-$version-linux-arm64.tar.gz" "$image-arm64"
+  docker build --platform linux/amd64 --build-arg "ARCHIVE=coordination-$version-linux-x64.tar.gz" --file "$dockerfile" --tag "$image-amd64" .
+  docker build --platform linux/arm64 --build-arg "ARCHIVE=coordination-$version-linux-arm64.tar.gz" --file "$dockerfile" --tag "$image-arm64" .
   docker push "$image-amd64"
   docker push "$image-arm64"
   docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
@@ -69,6 +69,7 @@ if [[ $# -ne 2 || ! $2 =~ ^(check|github|nuget|pypi|npm|image)$ ]]; then
   echo "Usage: publish.sh FOLDER check|github|nuget|pypi|npm|image" >&2
   exit 64
 fi
+dockerfile=$PWD/eng/command.Dockerfile
 cd "$1"
 tag=$GITHUB_REF_NAME
 version=${tag#v}

@@ -40,6 +40,7 @@ jobs:
           - models
           - sdks
           - packages
+          - kubernetes
           - native
           - newest
     steps:

@@ -76,7 +76,9 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          sparse-checkout: .github/scripts
+          sparse-checkout: |
+            .github/scripts
+            eng
           persist-credentials: false
       - uses: actions/download-artifact@v7
         with:

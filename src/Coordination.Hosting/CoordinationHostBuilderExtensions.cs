@@ -49,7 +49,10 @@ public static class CoordinationHostBuilderExtensions
         RefuseSecondCall(services);
         var settings = HostingSettings.Read(builder.Configuration, configure);
         var options = settings.Options;
-        services.UseDefaults(ProgramDefaults.Of(services, builder.Configuration));
+        if (ProgramDefaults.Of(services, builder.Configuration).ReadsWorkerSettings)
+        {
+            settings.ConfigureWorkers(services);
+        }
 
         var workers = WorkerSetup.Of(services);
         workers.UseStrictReplay(options.StrictReplay);

@@ -1,6 +1,9 @@
 using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
+using Coordination.Workers;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Npgsql;
 
 namespace Coordination.Hosting;
@@ -47,6 +50,20 @@ internal sealed class HostingSettings
         configure?.Invoke(settings.Options);
         settings.Check();
         return settings.problems.Count == 0 ? settings : throw new InvalidOperationException(string.Join('\n', settings.problems));
+    }
+
+    /// <summary>Makes <c>Coordination:Worker</c> the first source of the workers' options, which code can override.</summary>
+    /// <exception cref="InvalidOperationException">The section has an unknown key or an unreadable value.</exception>
+    public void ConfigureWorkers(IServiceCollection services)
+    {
+        var worker = section.GetSection("Worker");
+        SettingSection.Bind(worker, new WorkerOptions(), problems);
+        if (problems.Count > 0)
+        {
+            throw new InvalidOperationException(string.Join('\n', problems));
+        }
+
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<WorkerOptions>>(new ConfigureOptions<WorkerOptions>(worker.Bind)));
     }
 
     private string? Given(string key) => section[key] is { Length: > 0 } value ? value : null;

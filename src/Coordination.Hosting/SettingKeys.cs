@@ -6,7 +6,7 @@ namespace Coordination.Hosting;
 internal static class SettingKeys
 {
     // The tool reads the same environment and the same appsettings.json.
-    private static readonly string[] OfTool = ["Urls", "LogFormat", "Monitor", "Worker", "Gateway", "Mcp"];
+    private static readonly string[] OfTool = ["Urls", "LogFormat", "Monitor", "Gateway", "Mcp"];
 
     public static IReadOnlyList<string> OfApplication { get; } =
     [
@@ -21,6 +21,9 @@ internal static class SettingKeys
         "Outbox",
         "Guard",
         "ConsensusFile",
+        "Worker",
+        "Deployment",
+        "MetricsUrl",
     ];
 
     public static bool IsKnown(string key) => OfApplication.Concat(OfTool).Contains(key, StringComparer.OrdinalIgnoreCase);

@@ -7,8 +7,8 @@ namespace Microsoft.Extensions.Hosting;
 public static class TelemetryBuilderExtensions
 {
     /// <summary>
-    /// Exports traces, metrics and logs over OTLP if <c>OTEL_EXPORTER_OTLP_ENDPOINT</c> is set, and does nothing otherwise. The other <c>OTEL_*</c>
-    /// settings apply as usual. Each process gets its own <c>service.instance.id</c>.
+    /// Exports traces, metrics and logs over OTLP if <c>OTEL_EXPORTER_OTLP_ENDPOINT</c> is set. The other <c>OTEL_*</c> settings apply as usual, and
+    /// each process gets its own <c>service.instance.id</c>. Serves <c>/metrics</c> for Prometheus if <c>Coordination:MetricsUrl</c> is set.
     /// </summary>
     /// <param name="builder">The program's builder.</param>
     /// <param name="serviceName">The service name, unless <c>OTEL_SERVICE_NAME</c> is set. Default: the application's name.</param>
@@ -28,6 +28,7 @@ public static class TelemetryBuilderExtensions
         builder.Configuration.AddInMemoryCollection(
             missing.ToDictionary(name => name, Environment.GetEnvironmentVariable, StringComparer.Ordinal)
         );
+        PrometheusEndpoint.AddTo(builder.Services, builder.Configuration);
         OtlpExport.Add(
             builder.Services,
             builder.Configuration,

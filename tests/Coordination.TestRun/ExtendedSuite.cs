@@ -112,6 +112,11 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
             ]
         ),
         new("packages", "two builds of one commit, compared", [Marked("Packages", "long=packages").With("COORDINATION_PACK_TWICE", "1")]),
+        new(
+            "kubernetes",
+            "the Helm chart on a cluster: upgrades, deleted pods, a broken release and scaling, under load",
+            [Marked("Packages", "long=kubernetes").With("COORDINATION_KUBERNETES", "1") with { NeedsServers = false }]
+        ),
         new(Native, "all broker and database tests on native servers", []),
         new(Newest, "the tests that depend on a server's version, on PostgreSQL 18 and RabbitMQ 4.2", []),
     ];
@@ -142,6 +147,9 @@ internal sealed record SuiteSelection(string Program, IReadOnlyList<string> Choi
 
     /// <summary>Whether it is left out on native servers.</summary>
     public bool NeedsContainers { get; init; }
+
+    /// <summary>Whether it uses the run's RabbitMQ and PostgreSQL.</summary>
+    public bool NeedsServers { get; init; } = true;
 
     public SuiteSelection With(string variable, string value) =>
         this with

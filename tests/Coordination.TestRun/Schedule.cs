@@ -112,7 +112,10 @@ internal static class Schedule
                 where !(selection.NeedsContainers && servers == ServerKinds.Native)
                 from program in programs
                 where program.Name == selection.Program
-                let part = new Part(program, servers, suite.Name, selection.Choice) { Environment = selection.Environment }
+                let part = new Part(program, selection.NeedsServers ? servers : ServerKinds.None, suite.Name, selection.Choice)
+                {
+                    Environment = selection.Environment,
+                }
                 select new Phase(suite.Name, AtOnce: 1, [part]) { Expects = [program.Name] },
             ],
         };

@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs'
+
 import { HOW_TO_GET_THE_COMMAND } from './command.ts'
 import { GatewayError } from './errors.ts'
 import { Worker, type Backend, type Served } from './worker.ts'
@@ -17,7 +19,8 @@ export interface ServeOptions {
 export async function serve(agents: readonly Served[], options: ServeOptions = {}): Promise<void> {
   // No more of the agents' code may run, because another worker will continue their steps.
   const worker = new Worker(agents, { ...options, onLost: () => exit(1, 'The connection to the gateway is lost.') })
-  const { COORDINATION_GATEWAY: address, COORDINATION_GATEWAY_TOKEN: token } = process.env
+  const address = process.env.COORDINATION_GATEWAY
+  const token = process.env.COORDINATION_GATEWAY_TOKEN || tokenInFile()
   if (!address || !token) {
     exit(
       2,
@@ -42,4 +45,13 @@ export async function serve(agents: readonly Served[], options: ServeOptions = {
 function exit(code: number, message: string): never {
   console.error(message)
   process.exit(code)
+}
+
+function tokenInFile(): string | undefined {
+  const file = process.env.COORDINATION_GATEWAY_TOKEN_FILE
+  try {
+    return file ? readFileSync(file, 'utf8').trim() : undefined
+  } catch (error) {
+    return exit(2, `COORDINATION_GATEWAY_TOKEN_FILE cannot be read: ${String(error)}`)
+  }
 }

@@ -84,9 +84,9 @@ internal sealed class ToolCatalog(IReadOnlyList<ServedTool> tools, Reads reads)
     /// </summary>
     private static AnnouncedContract? Current(PlanStep step, IReadOnlyList<AnnouncedContract> announced)
     {
-        var contracts = announced.Where(one => one.AgentType == step.AgentType && one.Contract == (step.Contract ?? one.Contract)).ToList();
-        var aliveSince = contracts.Max(one => one.AnnouncedAt) - TimeSpan.FromSeconds(90);
-        return contracts
+        var fitting = announced.Where(one => one.AgentType == step.AgentType && one.Contract == (step.Contract ?? one.Contract)).ToList();
+        var aliveSince = fitting.Max(one => one.AnnouncedAt) - TimeSpan.FromSeconds(90);
+        return fitting
             .OrderBy(one => one.IsRetired)
             .ThenByDescending(one => one.AnnouncedAt > aliveSince)
             .ThenBy(one => one.IsDeprecated)

@@ -13,4 +13,10 @@ internal static class CleanUpContract
 
     /// <summary>Returns the contract of the clean-up of a step that <paramref name="contract"/> has executed. A name that cannot have the prefix is left out.</summary>
     public static string Of(string contract) => BodyContract.IsId(Prefix + contract) ? Prefix + contract : Prefix + "v1";
+
+    /// <summary>Reverses <see cref="Of"/>, and returns any other contract unchanged. Null stands for any contract.</summary>
+    public static string? Executed(string? contract) =>
+        contract == Prefix + "v1" ? null
+        : contract?.StartsWith(Prefix, StringComparison.Ordinal) is true ? contract[Prefix.Length..]
+        : contract;
 }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Coordination.Host.Serving;
-using Coordination.Monitor;
 
 namespace Coordination.Host.CommandLine;
 

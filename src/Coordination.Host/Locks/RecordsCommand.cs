@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
-using Coordination.Monitor;
 
 namespace Coordination.Host.Locks;
 

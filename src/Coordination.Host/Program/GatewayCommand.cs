@@ -68,15 +68,24 @@ internal static class GatewayCommand
         var options = new GatewayOptions
         {
             Port = address.Port,
-            Token = invocation.Terminal.Environment.GetValueOrDefault(GatewayOptions.TokenVariable) is { Length: > 0 } token
-                ? token
-                : throw new CommandFailure(
-                    ExitCode.Usage,
-                    $"--listen needs a secret in {GatewayOptions.TokenVariable}. Give the program the same one."
-                ),
+            Token = TokenOf(invocation.Terminal),
             Listening = actual => invocation.Terminal.Out.WriteLine($"Listening on {actual}"),
         };
         return argument.WithMcp(invocation, options);
+    }
+
+    private static string TokenOf(Terminal terminal)
+    {
+        const string Variable = GatewayOptions.TokenVariable;
+        return (terminal.Environment.GetValueOrDefault(Variable), terminal.Environment.GetValueOrDefault($"{Variable}_FILE")) switch
+        {
+            ({ Length: > 0 } token, _) => token,
+            (_, { Length: > 0 } file) => PasswordFile.Read(file, "gateway's token").Trim(),
+            _ => throw new CommandFailure(
+                ExitCode.Usage,
+                $"--listen needs a secret in {Variable}. Give the program the same one. {Variable}_FILE can name a file instead."
+            ),
+        };
     }
 
     private static async Task<int> ServeAsync(Service service, GatewayOptions options, CancellationToken cancellationToken)

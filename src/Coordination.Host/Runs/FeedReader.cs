@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Coordination.Host.Serving;
-using Coordination.Monitor;
 using Coordination.Workers;
 
 namespace Coordination.Host.Runs;

@@ -12,6 +12,7 @@ internal sealed class WorkGauges : IDisposable
     private readonly Instrument[] gauges;
     private volatile WaitingWork? work;
     private volatile Measurement<long>[] stuck = [];
+    private volatile IReadOnlyDictionary<BacklogKey, long>? backlog;
 
     /// <summary>An agent type that has gone stays here and reports 0, because an exporter may repeat the last value of a missing series.</summary>
     private volatile string[] types = [];
@@ -34,6 +35,12 @@ internal sealed class WorkGauges : IDisposable
             Gauge("coordination.effects.in_doubt", "{effect}", "Effects that an operator must resolve", now => [new(now.InDoubt)]),
             Gauge("coordination.ballots.waiting", "{ballot}", "Ballots that wait for people", now => [new(now.Ballots)]),
             meter.CreateObservableGauge<long>("coordination.runs.stuck", () => stuck, "{run}", "Runs that need an intervention"),
+            meter.CreateObservableGauge(
+                "coordination.steps.backlog",
+                () => BacklogSeries.Measure(backlog),
+                "{step}",
+                "Steps that are running or wait for a worker, by the version that can take them"
+            ),
         ];
 
     public bool IsObserved => gauges.Any(gauge => gauge.Enabled);
@@ -46,6 +53,8 @@ internal sealed class WorkGauges : IDisposable
     }
 
     public void UpdateStuck(int runs) => stuck = [new(runs)];
+
+    public void UpdateBacklog(IReadOnlyDictionary<BacklogKey, long> current) => backlog = BacklogSeries.Next(backlog, current);
 
     public void Dispose() => meter.Dispose();
 

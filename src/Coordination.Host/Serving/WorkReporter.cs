@@ -10,11 +10,12 @@ internal sealed partial class WorkReporter(WorkGauges gauges, Func<CancellationT
 
     protected override bool StartsAtOnce => true;
 
-    /// <summary>Stuck runs have their own loop, because finding them takes longer and must not delay an autoscaler.</summary>
+    /// <summary>Each reading has its own loop, so that a slow one does not delay an autoscaler.</summary>
     public static void AddTo(IServiceCollection services)
     {
         services.AddSingleton<WorkGauges>();
         Add(async (target, queries, stop) => target.Update(await WaitingWork.ReadAsync(queries, stop)));
+        Add(async (target, queries, stop) => target.UpdateBacklog(await StepBacklog.ReadAsync(queries, stop)));
         Add(async (target, queries, stop) => target.UpdateStuck(await WaitingWork.CountStuckAsync(queries, stop)));
 
         void Add(Func<WorkGauges, IQueries, CancellationToken, Task> read) =>

@@ -13,6 +13,8 @@ internal static class SettingNames
     public const string Database = "Coordination:Database";
     public const string DatabasePasswordFile = "Coordination:DatabasePasswordFile";
     public const string Urls = "Coordination:Urls";
+    public const string MetricsUrl = Coordination.Telemetry.PrometheusEndpoint.Setting;
+    public const string Deployment = Workers.DeployedAgent.Section;
     public const string LogFormat = "Coordination:LogFormat";
     public const string Outbox = "Coordination:Outbox";
     public const string Runs = "Coordination:Runs";
@@ -55,12 +57,14 @@ internal static class SettingNames
         Database,
         DatabasePasswordFile,
         Urls,
+        MetricsUrl,
         LogFormat,
         Outbox,
         Runs,
         Guard,
         Worker,
         Gateway,
+        Deployment,
         ConsensusFile,
         Monitor,
         Mcp,

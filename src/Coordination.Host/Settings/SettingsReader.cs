@@ -92,6 +92,8 @@ internal static class SettingsReader
             problems.Add($"{SettingNames.LogFormat} (--log-format) is \"{settings.LogFormat}\": it must be line or json.");
         UnknownSettings(configuration, problems);
         Urls(SettingNames.Urls, settings.Urls, problems);
+        if (Coordination.Telemetry.PrometheusEndpoint.FaultOf(configuration) is { } metricsFault)
+            problems.Add(metricsFault);
         SettingSection.Bind(configuration.GetSection(SettingNames.Gateway), settings.Gateway, problems);
         problems.AddRange(settings.Gateway.Faults().Select(fault => $"{SettingNames.Gateway}:{fault}"));
         Urls(SettingNames.GatewayUrls, settings.Gateway.Urls ?? "", problems);

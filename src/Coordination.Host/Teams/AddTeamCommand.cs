@@ -62,6 +62,7 @@ internal sealed class AddTeamCommand
             TeamSecrets.Passwords,
             TeamSecrets.PlainPassword,
             TeamBroker.Management,
+            TeamBroker.ManagementPasswordFile,
             add.print,
         }.WithExamples(
             "coordination teams add payments --agents refund,hold --voters fraud-desk --management http://admin:secret@localhost:15672",

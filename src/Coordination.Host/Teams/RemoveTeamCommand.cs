@@ -19,6 +19,7 @@ internal static class RemoveTeamCommand
             name,
             anyway,
             TeamBroker.Management,
+            TeamBroker.ManagementPasswordFile,
         }.WithExamples("coordination teams remove payments --management http://admin:secret@localhost:15672");
         Invocation.Attach(
             command,

@@ -17,6 +17,7 @@ internal static class RotateTeamCommand
             TeamSecrets.Passwords,
             TeamSecrets.PlainPassword,
             TeamBroker.Management,
+            TeamBroker.ManagementPasswordFile,
         }.WithExamples("coordination teams rotate payments --management http://admin:secret@localhost:15672");
         Invocation.Attach(command, terminal, (invocation, token) => RunAsync(invocation, invocation.Arguments.GetValue(name)!, token));
         return command;

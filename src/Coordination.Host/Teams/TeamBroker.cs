@@ -6,6 +6,12 @@ namespace Coordination.Host.Teams;
 /// <summary>The broker's part of a team command: applied through the management API, or else printed as commands.</summary>
 internal abstract class TeamBroker : IDisposable
 {
+    public static readonly Option<string?> ManagementPasswordFile = new("--management-password-file")
+    {
+        Description = "Read the administrator's password from this file. --management then names only the user.",
+        HelpName = "FILE",
+    };
+
     public static readonly Option<Uri?> Management = new("--management")
     {
         Description =
@@ -17,7 +23,8 @@ internal abstract class TeamBroker : IDisposable
                 given.Tokens is [var token, ..]
                 && Uri.TryCreate(token.Value, UriKind.Absolute, out var address)
                 && address.Scheme is "http" or "https"
-                && address.UserInfo.Contains(':', StringComparison.Ordinal)
+                && address.UserInfo.Length > 0
+                && (address.UserInfo.Contains(':', StringComparison.Ordinal) || given.GetResult(ManagementPasswordFile) is not null)
                 // An unescaped character in the password would make part of the password the host name.
                 && !(address.PathAndQuery + address.Fragment).Contains('@', StringComparison.Ordinal)
             )
@@ -48,7 +55,7 @@ internal abstract class TeamBroker : IDisposable
         string login,
         CancellationToken cancellationToken
     ) =>
-        invocation.Arguments.GetValue(Management) is { } address
+        AddressOf(invocation.Arguments) is { } address
             ? await ManagedBroker.SignInAsync(invocation, address, target, login, cancellationToken)
             : new PrintedBroker(target.VirtualHost, login);
 
@@ -67,6 +74,16 @@ internal abstract class TeamBroker : IDisposable
     public abstract Task RemoveAsync(Team team, CancellationToken cancellationToken);
 
     public virtual void Dispose() { }
+
+    private static Uri? AddressOf(ParseResult arguments)
+    {
+        var address = arguments.GetValue(Management);
+        if (arguments.GetValue(ManagementPasswordFile) is not { } file)
+            return address;
+        if (address is null || address.UserInfo.Contains(':', StringComparison.Ordinal))
+            throw new CommandFailure(ExitCode.Usage, "--management-password-file needs --management with a user and no password.");
+        return new UriBuilder(address) { Password = Uri.EscapeDataString(PasswordFile.Read(file, "administrator's password")) }.Uri;
+    }
 }
 
 /// <summary>How a user logs in to the broker.</summary>

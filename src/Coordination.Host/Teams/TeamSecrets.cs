@@ -51,22 +51,7 @@ internal sealed record TeamSecrets(BrokerCredential? Broker, string? Database, b
         var broker = new BrokerCredential(invocation.Arguments.GetValue(Certificate) ? null : Read("broker"));
         return new TeamSecrets(broker, Read("database"), AreGenerated: false);
 
-        string Read(string name)
-        {
-            var file = Path.Combine(folder, name);
-            try
-            {
-                return SecretFile.Read(file) is { Length: > 0 } password
-                    ? password.Contains('\n', StringComparison.Ordinal)
-                        ? throw new CommandFailure(ExitCode.Usage, $"{file} has several lines: it must contain only the {name} password.")
-                        : password
-                    : throw new CommandFailure(ExitCode.Usage, $"{file} is empty: it must contain the {name} password.");
-            }
-            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-            {
-                throw new CommandFailure(ExitCode.Usage, $"{file} cannot be read: {error.Message}", inner: error);
-            }
-        }
+        string Read(string name) => PasswordFile.Read(Path.Combine(folder, name), $"{name} password");
     }
 
     /// <summary>Refuses <c>--plain-password</c> unless the settings rule out an unencrypted connection.</summary>

@@ -1,4 +1,3 @@
-using System.Net;
 using Coordination.Persistence;
 using Coordination.Workers;
 

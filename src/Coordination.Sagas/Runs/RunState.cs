@@ -271,8 +271,7 @@ public sealed record StepState
     public ImmutableSortedDictionary<string, JsonElement>? Answers { get; init; }
 
     /// <summary>The text of each answered question by its id, for the transcript. Of a long question, this is the preview.</summary>
-    [JsonIgnore]
-    public ImmutableSortedDictionary<string, string>? QuestionTexts { get; init; }
+    internal ImmutableSortedDictionary<string, string>? QuestionTexts { get; init; }
 
     /// <summary>Ballots opened for it so far.</summary>
     public int Ballots { get; init; }

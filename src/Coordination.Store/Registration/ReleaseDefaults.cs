@@ -45,6 +45,7 @@ internal sealed record ReleaseDefaults(string Release)
             FollowsA2A = true,
             HonorsIdempotencyKeys = true,
             BatchesWithTelemetry = true,
+            ReadsWorkerSettings = true,
         };
 
     public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Newest];
@@ -137,6 +138,9 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether messages are handled in batches although MassTransit's spans or metrics, which then miss them, have a listener.</summary>
     public bool BatchesWithTelemetry { get; private init; }
+
+    /// <summary>Whether a .NET application reads <c>Coordination:Worker</c>, as a gateway does.</summary>
+    public bool ReadsWorkerSettings { get; private init; }
 
     /// <summary>Returns null if this release does not know them.</summary>
     public static ReleaseDefaults? Find(string release) => All.FirstOrDefault(defaults => defaults.Release == release.Trim());

@@ -96,6 +96,11 @@ internal sealed class StepExecutor(
             if (effects is not null)
             {
                 await effects.ResumeAsync(stop);
+                if (command is ExecuteCommand && effects.Resumed.Count == 0 && options.Deployment?.SuccessorOf(agent) is { } successor)
+                {
+                    return new AttemptOutcome.Suspend(new Wait.CompatibleWorker(null, successor));
+                }
+
                 context.TurnStart = loadTurn is null ? null : await loadTurn(stop);
                 context.UseHistory(effects);
                 if (context.TurnStart is { } turn && effects.Defaults.TracesConversations)

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Coordination.Contracts;
 using Coordination.Persistence;
 using Coordination.Workers;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 
@@ -201,6 +202,11 @@ public static class WorkerServiceCollectionExtensions
 
     private static void AddWorkers(this IServiceCollection services)
     {
+        services.AddSingleton<IPostConfigureOptions<WorkerOptions>>(provider => new PostConfigureOptions<WorkerOptions>(
+            name: null,
+            options =>
+                options.Deployment = DeployedAgent.Read(provider.GetService<IConfiguration>(), provider.GetServices<AgentRegistration>())
+        ));
         services.AddSingleton(provider => provider.GetRequiredService<IOptions<WorkerOptions>>().Value);
         services.AddSingleton<WorkerIdentity>();
         services.AddSingleton<WorkerMetrics>();

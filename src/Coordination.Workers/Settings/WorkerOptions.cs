@@ -61,6 +61,9 @@ public sealed class WorkerOptions
     /// <summary>Whether a run gets the message of an unhandled exception, which may hold secrets. Only <c>coordination dev</c> sets it.</summary>
     internal bool RevealsErrors { get; set; }
 
+    /// <summary>What the deployment expects of the program; null if it says nothing.</summary>
+    internal DeployedAgent? Deployment { get; set; }
+
     /// <summary>Lists the settings that are out of range.</summary>
     internal IEnumerable<string> Problems()
     {

@@ -45,6 +45,25 @@ public sealed class Processes_on_servers : IDisposable
         await workspace.AnswersAsync("/health/ready", HttpStatusCode.OK);
     }
 
+    [Theory, InlineData("python"), InlineData("typescript")]
+    public async Task Share_the_token_of_a_sidecar_through_a_file(string sdk)
+    {
+        await using var installation = await Installation.StartAsync(sdk);
+        foreach (var (name, value) in installation.Login)
+            workspace.Variables[name] = value;
+        var address = $"127.0.0.1:{FreePort.Next()}";
+        (workspace.Variables["COORDINATION_GATEWAY"], workspace.Variables["COORDINATION_GATEWAY_TOKEN_FILE"]) = (address, "token");
+        var unable = workspace.Start(Sdk.Named(sdk).Errands);
+        (await unable.ExitCodeAsync()).ShouldBe(2);
+        await unable.LineAsync("COORDINATION_GATEWAY_TOKEN_FILE cannot be read");
+
+        workspace.Write("token", "\uFEFFsecret\r\n");
+        await workspace.Start(Workspace.Tool, "gateway", "--listen", address, "--urls", workspace.Url).LineAsync("Listening");
+        workspace.Start(Sdk.Named(sdk).Errands);
+
+        await workspace.AnswersAsync("/health/ready", HttpStatusCode.OK);
+    }
+
     [Theory, InlineData("host"), InlineData("monitor", "--wait-for-setup"), InlineData("gateway", "--", "true")]
     public async Task Are_live_while_they_wait_for_their_database_and_exit_cleanly(string command, params string[] more)
     {

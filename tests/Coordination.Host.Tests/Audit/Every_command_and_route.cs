@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Tests.Databases;
-using Coordination.Operations;
 using Coordination.Workers;
 
 namespace Coordination.Host.Tests.Audit;

@@ -114,6 +114,7 @@ public sealed class WatchedInstallation : Application
     {
         var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "coordination.dll"), .. WordsOf(line)])
         {
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             Environment =
@@ -188,7 +189,18 @@ public sealed class WatchedInstallation : Application
     private sealed class Proposer : IAgent<Answer, Answer>
     {
         public async Task<Answer> ExecuteAsync(Answer input, AgentContext context, CancellationToken cancellationToken) =>
-            new((await context.VoteAsync<Verdict>("refund", "refund", "Refund at once?", new { input.Yes })) is not null);
+            new(
+                (
+                    await context.VoteAsync<Verdict>(
+                        "refund",
+                        "refund",
+                        "Refund at once?",
+                        new { input.Yes },
+                        cancellationToken: cancellationToken
+                    )
+                )
+                    is not null
+            );
     }
 
     private enum Verdict

@@ -33,6 +33,22 @@ public sealed class When_teams_use_the_management_API(TwoInstallations servers) 
     }
 
     [Fact]
+    public async Task The_administrator_s_password_can_come_from_a_file()
+    {
+        const string Password = "p@ss:w/rd %41";
+        await servers.PutAsync($"api/users/admin-{team}", new { password = Password, tags = "administrator" });
+        var file = Path.GetTempFileName();
+        await File.WriteAllTextAsync(file, $"\uFEFF{Password}\r\n", TestContext.Current.CancellationToken);
+        var named = Direct with { Management = new UriBuilder(Direct.Management) { UserName = $"admin-{team}", Password = "" }.Uri };
+
+        (await named.TeamsAsync("add", team)).ShouldExitWith(ExitCode.Usage);
+        (await Direct.TeamsAsync("add", team, "--management-password-file", file)).ShouldExitWith(ExitCode.Usage);
+        await (await named.AddAsync(team, "--management-password-file", file)).ShouldWorkAsync();
+
+        File.Delete(file);
+    }
+
+    [Fact]
     public async Task A_wrong_path_changes_nothing()
     {
         var login = await Direct.AddAsync(team);

@@ -119,10 +119,20 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
         var second = await OpenAsync(first.Url);
         // A tab in the background may draw no frames, and a click waits for two.
         await first.BringToFrontAsync();
-        await SayAsync(first, "Order 1042 arrived broken.");
-        await Expect(first.Locator(".assistant")).ToContainTextAsync("Thank you for the photo");
+        // The page itself clicks, because on a busy machine the reply can end before a click of this test arrives.
+        await Button(first, "Kill the agent")
+            .EvaluateAsync(
+                """
+                button => new MutationObserver((_, observer) => {
+                  if (button.disabled || !document.querySelector('.assistant')?.textContent.includes('Thank you for the photo')) return
+                  observer.disconnect()
+                  button.click()
+                }).observe(document.body, { childList: true, characterData: true, subtree: true })
+                """
+            );
 
-        await Button(first, "Kill the agent").ClickAsync();
+        await SayAsync(first, "Order 1042 arrived broken.");
+
         await Expect(first.GetByText("The agent is down")).ToBeVisibleAsync();
         await Expect(Button(second, "Reject")).ToBeVisibleAsync();
         await Button(first, "Approve").ClickAsync();

@@ -11,7 +11,7 @@ namespace Coordination.Testing.Tests.Workflows;
 internal sealed class FakeRunner : IDisposable
 {
     private const string Utilities = "bash cat chmod cp date dirname git grep gzip ls mkdir mktemp rm sed sha256sum sleep tar tee touch";
-    private const string Fakes = "conda coordination curl docker dotnet gh npm pipx python3 unzip zip";
+    private const string Fakes = "conda coordination curl docker dotnet gh kind npm pipx python3 unzip zip";
 
     private readonly DirectoryInfo root = Directory.CreateTempSubdirectory("coordination-runner-");
 

@@ -18,6 +18,7 @@ public sealed class The_release_workflow : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         runner.CheckOut("pack.sh");
+        runner.CheckOut("eng/command.Dockerfile");
         runner.CheckOut("LICENSE");
         runner.CheckOut("sdks/python/src/coordination/_version.py");
         runner.CheckOut("sdks/typescript/package.json");

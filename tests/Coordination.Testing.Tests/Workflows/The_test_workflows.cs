@@ -65,6 +65,14 @@ public sealed class The_test_workflows : IDisposable
     }
 
     [Fact]
+    public async Task Give_the_suite_kubernetes_a_cluster()
+    {
+        runner.Write("test.sh", "#!/usr/bin/env bash\necho \"$(cat \"$KUBECONFIG\"), $COORDINATION_KUBERNETES_LOAD\"");
+
+        (await runner.RunStepAsync(".github/scripts/extended-suite.sh run kubernetes")).ShouldEndWith("cluster, kind load docker-image");
+    }
+
+    [Fact]
     public async Task Save_the_results_of_adjacent_suites_as_patches_that_apply_to_one_checkout()
     {
         const string Files = $"{SuiteResults.DataFile} {SuiteResults.Page}";

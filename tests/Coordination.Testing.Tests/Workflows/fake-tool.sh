@@ -61,7 +61,10 @@ docker_image() {
   mkdir -p "$HOME/images"
   case $* in
     "login registry.example.org --username publisher --password-stdin") authenticate image "$(cat)" && touch "$HOME/login" ;;
-    "import --platform "*) { echo "$3" && tar -xzOf "$4" coordination/system; } >"$HOME/images/${name##*/}" ;;
+    "build --platform "*" --build-arg ARCHIVE="*" --file "*" --tag "*" .")
+      [ -f "$7" ] || refuse "failed to read dockerfile"
+      { echo "$3" && tar -xzOf "${5#ARCHIVE=}" coordination/system; } >"$HOME/images/${9##*/}"
+      ;;
     "push registry.example.org/"*)
       [ -e "$HOME/login" ] || refuse "401 Unauthorized"
       upload image replace "$HOME/images/${name##*/}"
@@ -117,6 +120,7 @@ case $call in
     upload npm fail "${@:2}"
     ;;
 
+  "kind create cluster --wait "*) echo cluster >"$KUBECONFIG" ;;
   "conda create --yes --prefix "*" --override-channels --channel conda-forge micromamba") mkdir -p "$4/bin" && touch "$4/bin/micromamba" ;;
   *) refuse "unknown call: $call" ;;
 esac

@@ -57,7 +57,9 @@ async def first_part(client: AsyncOpenAI, key: str) -> float:
     """Stream an answer to a prompt of 100 kB, and return the milliseconds until its first part."""
     prompt = key + "some text " * 10_000
     started = time.perf_counter()
-    parts = await client.chat.completions.create(model="scripted", messages=[{"role": "user", "content": prompt}], stream=True)
+    parts = await client.chat.completions.create(
+        model="scripted", messages=[{"role": "user", "content": prompt}], stream=True
+    )
     arrivals = [time.perf_counter() async for _ in parts]
     return (arrivals[0] - started) * 1000
 

@@ -6,6 +6,7 @@ import signal
 import sys
 from collections.abc import Callable, Iterable
 from contextlib import AbstractAsyncContextManager, nullcontext, suppress
+from pathlib import Path
 from typing import Any, NoReturn, TypeAlias
 
 from ._command import HOW_TO_GET_THE_COMMAND
@@ -47,8 +48,16 @@ def serve(
         raise SystemExit(2) from None
 
 
+def _token_in_file() -> str | None:
+    file = os.environ.get("COORDINATION_GATEWAY_TOKEN_FILE")
+    try:
+        return Path(file).read_text(encoding="utf-8-sig").strip() if file else None
+    except (OSError, UnicodeError) as error:
+        raise GatewayError(f"COORDINATION_GATEWAY_TOKEN_FILE cannot be read: {error}") from None
+
+
 async def _serve(worker: Worker, handlers: dict[signal.Signals, Any], lifespan: Lifespan) -> None:
-    address, token = os.environ.get("COORDINATION_GATEWAY"), os.environ.get("COORDINATION_GATEWAY_TOKEN")
+    address, token = os.environ.get("COORDINATION_GATEWAY"), os.environ.get("COORDINATION_GATEWAY_TOKEN") or _token_in_file()
     if not address or not token:
         raise GatewayError(
             "This program needs a gateway. Start it with `coordination dev -- python FILE` or "

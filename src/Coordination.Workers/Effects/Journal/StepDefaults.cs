@@ -18,6 +18,13 @@ internal static class StepDefaults
     public static string Marked(string definition, ReleaseDefaults defaults) =>
         defaults == ReleaseDefaults.Original ? definition : definition + Mark + defaults.Release;
 
+    /// <summary>Returns the definition as the agent's options name it.</summary>
+    public static string Unmarked(string definition) =>
+        new[] { Mark, ContainedMark, StoppedCallMark }.Aggregate(
+            HistoryWriter.WithoutSuffix(definition),
+            (rest, mark) => rest.Split(mark, 2)[0]
+        );
+
     /// <summary>Returns every definition that the journal of a step can have, if these definitions and defaults have written it.</summary>
     public static IEnumerable<string> Spellings(IEnumerable<string> definitions, IEnumerable<ReleaseDefaults> known) =>
         definitions.SelectMany(definition =>

@@ -1,0 +1,101 @@
+{{- range include "coordination.workers" . | fromJsonArray }}
+{{- $self := list $ .component }}
+{{- $login := printf "team-%s" .team }}
+{{- $grace := int .shutdownGraceSeconds }}
+{{- $settings := include "coordination.servers" (list $ $login $login .poolSize) | fromYaml }}
+{{- /* Kubernetes restarts a crashed container with a growing backoff, so a poison step must fail early. */}}
+{{- $_ := set $settings "Worker" (dict "ShutdownGrace" (printf "00:%02d:%02d" (div $grace 60) (mod $grace 60)) "MaxCrashes" 3) }}
+{{- $_ := set $settings "Deployment" (dict "Type" .type "Contract" .contract "Definition" .definition "ContinuesFrom" .continuesFrom "Successor" .successor) }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {{- include "coordination.metadata" $self | nindent 2 }}
+spec:
+  {{- if not .autoscaling.enabled }}
+  replicas: {{ .replicas }}
+  {{- end }}
+  {{- include "coordination.rollout" $self | nindent 2 }}
+  template:
+    metadata:
+      labels: {{- include "coordination.selector" $self | nindent 8 }}
+      annotations: {{ toJson $.Values.pod.annotations }}
+    spec:
+      {{- include "coordination.pod" $ | nindent 6 }}
+      {{- include "coordination.spread" $self | nindent 6 }}
+      terminationGracePeriodSeconds: {{ add $grace 30 }}
+      {{- if ne .language "csharp" }}
+      {{- $_ := set $settings "Gateway" (dict "Urls" "http://0.0.0.0:8080" "DeadAfter" "00:05:00") }}
+      initContainers:
+        - name: gateway
+          restartPolicy: Always
+          {{- include "coordination.container" (list $ $.Values.image) | nindent 10 }}
+          args: {{ concat (list "gateway" "--listen" "127.0.0.1:7411" "--wait-for-setup") .gateway.args | toJson }}
+          terminationMessagePolicy: FallbackToLogsOnError
+          env:
+            # Only this pod's containers reach the gateway's port, so its token need only differ between pods.
+            - { name: COORDINATION_GATEWAY_TOKEN, valueFrom: { fieldRef: { fieldPath: metadata.uid } } }
+            {{- include "coordination.env" (list $ $settings .settings .gateway.env) | indent 12 }}
+          {{- include "coordination.probes" (list $ "/health/ready") | nindent 10 }}
+          # A sidecar gets SIGTERM only after the program has exited, and the program's launcher may not forward that signal.
+          lifecycle:
+            preStop: { exec: { command: [sh, -c, kill -TERM 1] } }
+          resources: {{ toJson .gateway.resources }}
+          volumeMounts:
+            - { name: login, mountPath: /run/coordination/login, readOnly: true }
+            {{- include "coordination.secretMounts" (concat $.Values.shared.secrets .gateway.secrets) | indent 12 }}
+      {{- end }}
+      containers:
+        - name: agent
+          {{- include "coordination.container" (list $ .image) | nindent 10 }}
+          command: {{ toJson .command }}
+          args: {{ toJson .args }}
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources: {{ toJson .resources }}
+          {{- if eq .language "csharp" }}
+          env:
+            - { name: ASPNETCORE_HTTP_PORTS, value: "8080" }
+            {{- include "coordination.env" (list $ (set $settings "Role" "Worker") .settings .env) | indent 12 }}
+          {{- include "coordination.probes" (list $ "/health/ready") | nindent 10 }}
+          volumeMounts:
+            - { name: tmp, mountPath: /tmp }
+            - { name: login, mountPath: /run/coordination/login, readOnly: true }
+            {{- include "coordination.secretMounts" (concat $.Values.shared.secrets .secrets) | indent 12 }}
+          {{- else }}
+          env:
+            - { name: COORDINATION_GATEWAY, value: "127.0.0.1:7411" }
+            - { name: COORDINATION_GATEWAY_TOKEN, valueFrom: { fieldRef: { fieldPath: metadata.uid } } }
+            {{- range .env }}
+            - {{ toJson . }}
+            {{- end }}
+          volumeMounts:
+            - { name: tmp, mountPath: /tmp }
+            {{- include "coordination.secretMounts" .secrets | indent 12 }}
+          {{- end }}
+      volumes:
+        - { name: tmp, emptyDir: {} }
+        - name: login
+          secret: { secretName: {{ include "coordination.secret" (list $ $login (get $.Values.teams .team | default dict)) | quote }} }
+        {{- include "coordination.secretVolumes" (concat $.Values.shared.secrets .secrets .gateway.secrets) | indent 8 }}
+---
+{{ include "coordination.disruptionBudget" $self }}
+{{- if .autoscaling.enabled }}
+---
+apiVersion: keda.sh/v1alpha1
+kind: ScaledObject
+metadata: {{- include "coordination.metadata" $self | nindent 2 }}
+spec:
+  scaleTargetRef: { name: {{ $.Release.Name }}-{{ .component }} }
+  minReplicaCount: {{ .autoscaling.minReplicas }}
+  maxReplicaCount: {{ .autoscaling.maxReplicas }}
+  pollingInterval: 10
+  cooldownPeriod: {{ .autoscaling.cooldownSeconds }}
+  triggers:
+    - type: prometheus
+      metadata:
+        serverAddress: {{ quote $.Values.metrics.prometheusUrl }}
+        query: {{ include "coordination.backlog" (list $ .) | toJson }}
+        threshold: {{ quote .autoscaling.stepsPerReplica }}
+        # A missing value must not count as an empty backlog.
+        ignoreNullValues: "false"
+{{- end }}
+{{- end }}

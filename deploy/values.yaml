@@ -1,0 +1,150 @@
+# docs/operating/kubernetes.md explains these values, and values.schema.json checks them.
+# Every `secret` names an existing Secret with two passwords, under the keys `database` and `broker`.
+
+# The image of the command `coordination`, with its tag. Hosts, gateways and the setup job run it.
+image: ""
+imagePullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# The release whose defaults hosts and workers have.
+defaults: "0.6"
+
+# Adds PostgreSQL and RabbitMQ on one node each, and generates all passwords. Not for production.
+trial:
+  enabled: false
+  postgresImage: postgres:17
+  rabbitmqImage: rabbitmq:4-management
+  # The size of each server's volume, such as 5Gi. Without one, a server loses its data with its pod.
+  storage: ""
+
+database:
+  host: ""
+  port: 5432
+  name: coordination
+  # More of the connection string, such as "SSL Mode=VerifyFull".
+  options: ""
+
+broker:
+  # The nodes, such as ["rabbit-1:5672", "rabbit-2:5672"].
+  hosts: []
+  virtualHost: coordination
+  tls: false
+  # The management API, such as http://rabbit-1:15672. The setup job creates the teams' users there.
+  management: ""
+
+# The job that runs `migrate` and `teams add` before each installation and upgrade.
+setup:
+  secret: ""
+  # Owns the tables, and has CREATEROLE.
+  databaseUser: coordination_owner
+  # An administrator.
+  brokerUser: admin
+
+host:
+  replicas: 2
+  secret: ""
+  databaseUser: coordination_app
+  brokerUser: coordination-host
+  poolSize: 20
+  # The section `Coordination` of the settings, such as {Runs: {DefaultTimeout: "00:05:00"}}.
+  settings: {}
+  env: []
+  # Secrets to mount, each at /run/secrets/NAME.
+  secrets: []
+  # The content of the file of voters and policies.
+  consensus: {}
+  # A ReadWriteMany claim for the keys of the monitor's sign-in, which hosts must share.
+  keysClaim: ""
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+    limits: { memory: 1Gi }
+
+api:
+  # The entries of the HTTP API, as in the list `tools` of its file. Without any, the API is off.
+  tools: []
+  # A Secret with the key tokens.json, which `coordination tokens add` writes.
+  tokensSecret: ""
+
+ingress:
+  host: ""
+  className: ""
+  tlsSecret: ""
+  annotations: {}
+
+# Each team has a login, and may execute the agent types of its workers. It takes the options of `teams add`:
+#   payments: { secret: payments-login, agents: [], voters: [], locks: [], publishes: [], subscribes: [], tenant: default, forPeople: false }
+teams: {}
+
+# One entry for each agent type and definition. An entry also takes every value of workerDefaults.
+#   - type: refund
+#     team: payments
+#     language: python                # csharp, python or typescript
+#     image: registry.example.org/refund:1.4.0
+#     contract: refund.v1             # default: TYPE.v1
+#     definition: refund.v1           # default: the contract
+#     continuesFrom: []               # as in the agent's code
+#     successor: refund.2             # the definition that begins new steps instead of this one
+workers: []
+
+workerDefaults:
+  replicas: 2
+  command: []
+  args: []
+  # For the program.
+  env: []
+  secrets: []
+  resources:
+    requests: { cpu: 50m, memory: 160Mi }
+    limits: { memory: 1Gi }
+  # The section `Coordination` of the settings, for a C# program or else its gateway.
+  settings: {}
+  # How long running steps may continue when their pod is stopped.
+  shutdownGraceSeconds: 60
+  poolSize: 10
+  # The sidecar of a Python or TypeScript program. It has the logins and the providers' keys.
+  gateway:
+    args: []
+    env: []
+    secrets: []
+    resources:
+      requests: { cpu: 50m, memory: 160Mi }
+      limits: { memory: 512Mi }
+  # Replaces `replicas` with a ScaledObject of KEDA.
+  autoscaling:
+    enabled: false
+    minReplicas: 0
+    maxReplicas: 10
+    # The agent's Concurrency.
+    stepsPerReplica: 8
+    cooldownSeconds: 300
+
+metrics:
+  # Serves /metrics on port 9464 of every host and worker.
+  enabled: false
+  # A PodMonitor and a PrometheusRule, which need the Prometheus Operator.
+  podMonitor: false
+  alerts: false
+  # A ConfigMap for Grafana's sidecar.
+  dashboard: false
+  # The labels by which Prometheus selects monitors and rules.
+  labels: {}
+  # Where KEDA queries the backlog, such as http://prometheus.monitoring:9090.
+  prometheusUrl: ""
+
+# For every container that connects to the servers: a collector's address, or a private CA.
+shared:
+  env: []
+  secrets: []
+
+# For every pod of a host, a worker or a job.
+pod:
+  annotations: {}
+  nodeSelector: {}
+  tolerations: []
+  serviceAccountName: ""
+  securityContext:
+    runAsNonRoot: true
+    runAsUser: 1654
+    runAsGroup: 1654
+    fsGroup: 1654
+    seccompProfile: { type: RuntimeDefault }

@@ -1,0 +1,57 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+
+namespace Coordination.Packages.Tests.Kubernetes;
+
+/// <summary>Runs the <c>helm</c> on the path on the chart in <c>deploy</c>.</summary>
+internal static partial class Chart
+{
+    public static string Folder { get; } = Path.Combine(Checkout.Root, "deploy");
+
+    /// <exception cref="InvalidOperationException">The program failed; the message has its output.</exception>
+    public static async Task<string> RunAsync(string program, params string[] arguments)
+    {
+        using var started = OtherProgram.Start(Checkout.Root, new Dictionary<string, string>(), program, arguments);
+        return await started.EndAsync(TestContext.Current.CancellationToken);
+    }
+
+    public static async Task<string> HelmAsync(JsonNode values, params string[] arguments)
+    {
+        var file = Path.GetTempFileName();
+        try
+        {
+            await File.WriteAllTextAsync(file, values.ToJsonString(), TestContext.Current.CancellationToken);
+            return await RunAsync("helm", [.. arguments, Folder, "--values", file]);
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
+    /// <summary>Returns the manifests of the release <c>shop</c> by kind and name, such as <c>Service/shop-host</c>.</summary>
+    public static async Task<IReadOnlyDictionary<string, string>> RenderAsync(
+        JsonNode values,
+        string space = "default",
+        params string[] more
+    )
+    {
+        var rendered = await HelmAsync(values, ["template", "--namespace", space, "--kube-version", "1.30.0", .. more, "shop"]);
+        return rendered
+            .Split("\n---\n")
+            .Select(manifest => (Text: manifest, Head: KindAndName().Match(manifest)))
+            .Where(manifest => manifest.Head.Success)
+            .ToDictionary(manifest => manifest.Head.Result("${kind}/${name}"), manifest => manifest.Text, StringComparer.Ordinal);
+    }
+
+    public static string QueryOf(string scaledObject) =>
+        JsonSerializer.Deserialize<string>(scaledObject.Split("query: ")[1].Split('\n')[0])!;
+
+    [GeneratedRegex(
+        @"^kind: (?<kind>\w+)\n.*?name""?: ?""?(?<name>shop[a-z0-9-]*)",
+        RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
+        1_000
+    )]
+    private static partial Regex KindAndName();
+}

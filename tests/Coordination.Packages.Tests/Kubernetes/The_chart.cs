@@ -1,0 +1,189 @@
+using System.Text.Json.Nodes;
+using Coordination.Testing;
+
+namespace Coordination.Packages.Tests.Kubernetes;
+
+/// <summary>What Helm makes of the chart without a cluster.</summary>
+[Trait("tier", "ci")]
+public sealed class The_chart
+{
+    private const string Production = """
+        {
+          "image": "registry.example.org/coordination:0.6.1",
+          "database": { "host": "postgres.example.org", "options": "SSL Mode=VerifyFull" },
+          "broker": { "hosts": ["rabbit-1:5671", "rabbit-2:5671"], "virtualHost": "/", "tls": true, "management": "https://rabbit-1:15671" },
+          "setup": { "secret": "setup-login" },
+          "host": {
+            "secret": "host-login",
+            "settings": { "Runs": { "MaxStoredBytes": 2000000, "AgentTypes": ["outside"] }, "Monitor": { "EnvironmentName": "$(HOME): \"a\"" } },
+            "consensus": { "voters": [{ "name": "judge" }] }
+          },
+          "api": { "tools": [{ "name": "pay", "description": "Pays.", "agentType": "pay" }], "tokensSecret": "tokens" },
+          "ingress": { "host": "agents.example.org", "tlsSecret": "certificate" },
+          "teams": { "payments": { "secret": "payments-login", "voters": ["judge"], "locks": ["account/", "ledger/"] } },
+          "workerDefaults": { "autoscaling": { "enabled": true } },
+          "workers": [
+            { "type": "pay", "team": "payments", "language": "csharp", "image": "pay:1", "successor": "pay.2", "shutdownGraceSeconds": 125 },
+            { "type": "pay", "team": "payments", "language": "csharp", "image": "pay:2", "definition": "pay.2", "continuesFrom": ["pay.v0"] },
+            { "type": "judge", "team": "payments", "language": "typescript", "image": "judge:1", "replicas": 0, "autoscaling": { "enabled": false },
+              "secrets": ["bank"], "gateway": { "secrets": ["openai"] } }
+          ],
+          "metrics": { "enabled": true, "podMonitor": true, "alerts": true, "dashboard": true, "prometheusUrl": "http://prometheus:9090" }
+        }
+        """;
+
+    private const string Trial =
+        """{ "image": "coordination", "trial": { "enabled": true, "storage": "5Gi" }, "teams": { "payments": {} } }""";
+
+    private static readonly Lazy<Task<IReadOnlyDictionary<string, string>>> Rendered = new(() =>
+        Chart.RenderAsync(JsonNode.Parse(Production)!)
+    );
+
+    [Theory, InlineData(Production), InlineData(Trial)]
+    public async Task Passes_the_linter(string values) =>
+        (await Chart.HelmAsync(JsonNode.Parse(values)!, "lint", "--strict", "--kube-version", "1.30.0")).ShouldContain("0 chart(s) failed");
+
+    [Fact]
+    public async Task Has_one_Deployment_for_each_type_and_definition_and_no_Secret() =>
+        (await Rendered.Value)
+            .Keys.Where(name => name.Split('/')[0] is "Deployment" or "ScaledObject" or "Secret" or "StatefulSet")
+            .ShouldBe(
+                [
+                    "Deployment/shop-host",
+                    "Deployment/shop-agent-pay-v1",
+                    "Deployment/shop-agent-pay-2",
+                    "Deployment/shop-agent-judge-v1",
+                    "ScaledObject/shop-agent-pay-v1",
+                    "ScaledObject/shop-agent-pay-2",
+                ],
+                ignoreOrder: true
+            );
+
+    [Theory]
+    [InlineData("Deployment/shop-host", "\"amqps://coordination-host@rabbit-1:5671,rabbit-2:5671/%2F\"")]
+    [InlineData("Deployment/shop-host", "Username=coordination_app;Maximum Pool Size=20;SSL Mode=VerifyFull\"")]
+    [InlineData("Deployment/shop-host", "Runs__MaxStoredBytes\", value: \"2000000\"")]
+    [InlineData("Deployment/shop-host", "Runs__AgentTypes__2\", value: \"pay\"")]
+    [InlineData("Deployment/shop-host", """EnvironmentName", value: "$$(HOME): \"a\"" """)]
+    [InlineData("Deployment/shop-agent-pay-v1", "ShutdownGrace\", value: \"00:02:05\"")]
+    [InlineData("Deployment/shop-agent-pay-v1", "terminationGracePeriodSeconds: 155")]
+    [InlineData("Deployment/shop-agent-judge-v1", "replicas: 0")]
+    [InlineData("Job/shop-setup", "helm.sh/hook: pre-install,pre-upgrade")]
+    [InlineData(
+        "Job/shop-setup",
+        """ "--agents","pay","--locks","account/,ledger/","--publishes","","--subscribes","","--voters","judge" """
+    )]
+    [InlineData("PrometheusRule/shop-alerts", "alert: CoordinationHasNoWorker")]
+    [InlineData("ConfigMap/shop-dashboard", "coordination_runs_ended_total")]
+    [InlineData("Ingress/shop-host", "secretName: \"certificate\"")]
+    public async Task Passes_on_its_values(string manifest, string text) =>
+        (await Rendered.Value)[manifest].ShouldContain(text.Trim(), Case.Sensitive);
+
+    [Fact]
+    public async Task Keeps_the_logins_and_the_providers_keys_out_of_a_program_s_container()
+    {
+        var program = (await Rendered.Value)["Deployment/shop-agent-judge-v1"].Split("- name: agent\n")[1].Split("volumes:")[0];
+
+        program.ShouldContain("/run/secrets/bank");
+        program.ShouldNotContain("/run/secrets/openai");
+        program.ShouldNotContain("login");
+    }
+
+    /// <summary>Each series has another power of two, so the sum tells which were counted. Two hosts report the first.</summary>
+    [Theory]
+    [InlineData("shop-agent-pay-v1", "", "4")]
+    [InlineData("shop-agent-pay-2", "", "107")]
+    [InlineData("shop-agent-pay-2", "agent_type=\"pay\"", "0")]
+    [InlineData("shop-agent-pay-2", "namespace=\"default\"", null)]
+    public async Task Scales_by_the_steps_that_a_Deployment_can_take(string deployment, string omitted, string? expected)
+    {
+        (string Labels, int Steps)[] series =
+        [
+            ("""agent_type="pay",kind="step",instance="a" """, 1),
+            ("""agent_type="pay",kind="step",instance="b" """, 1),
+            ("""agent_type="pay",kind="step",contract="pay.v1" """, 2),
+            ("""agent_type="pay",kind="step",definition="pay.v1" """, 4),
+            ("""agent_type="pay",kind="step",definition="pay.2" """, 8),
+            ("""agent_type="pay",kind="step",contract="pay.v0" """, 16),
+            ("""agent_type="pay",kind="compensation",contract="pay.v0" """, 32),
+            ("""agent_type="pay",kind="step",definition="pay.v0" """, 64),
+            ("""agent_type="pay",kind="step",definition="payx2" """, 128),
+            ("""agent_type="other",kind="step" """, 256),
+        ];
+        var input = series
+            .Select(one => (Labels: $"namespace=\"default\",app_kubernetes_io_instance=\"shop\",{one.Labels}", one.Steps))
+            .Append((Labels: "namespace=\"staging\",app_kubernetes_io_instance=\"shop\",kind=\"step\",agent_type=\"pay\"", Steps: 512))
+            .Where(one => omitted is "" || !one.Labels.Contains(omitted, StringComparison.Ordinal))
+            .Select(one => new { series = $"coordination_steps_backlog{{{one.Labels}}}", values = $"{one.Steps}" });
+        var query = Chart.QueryOf((await Rendered.Value)[$"ScaledObject/{deployment}"]);
+        JsonNode?[] samples = expected is null ? [] : [new JsonObject { ["labels"] = "{}", ["value"] = JsonNode.Parse(expected) }];
+        var test = new
+        {
+            input_series = input,
+            promql_expr_test = new[] { new { expr = query, exp_samples = samples } },
+            interval = "1m",
+        };
+        var file = Path.GetTempFileName();
+        await File.WriteAllTextAsync(
+            file,
+            System.Text.Json.JsonSerializer.Serialize(new { tests = new[] { test } }),
+            TestContext.Current.CancellationToken
+        );
+
+        (await Chart.RunAsync("promtool", "test", "rules", file)).ShouldContain("SUCCESS");
+        File.Delete(file);
+    }
+
+    [Theory]
+    [InlineData("image=", "image is missing")]
+    [InlineData("host.secret=", "host.secret is missing")]
+    [InlineData("trial.enabled=true", "database.host is set, but trial.enabled")]
+    [InlineData("host.replica=3", "replica")]
+    [InlineData("database.options=Password=secret", "Put it into the login's Secret")]
+    [InlineData("broker.management=http://admin:secret@rabbit-1", "management")]
+    [InlineData("api.tokensSecret=", "api.tools needs api.tokensSecret")]
+    [InlineData("host.settings.Monitor.Oidc.ClientId=monitor", "needs host.keysClaim")]
+    [InlineData("metrics.prometheusUrl=", "workers[0] (pay) has autoscaling, which needs")]
+    [InlineData("workers[0].language=go", "language")]
+    [InlineData("workers[0].type=Pay", "type")]
+    [InlineData("workers[0].team=post", "\"post\", which is not under teams")]
+    [InlineData("workers[0].shutdownGraceSeconds=601", "shutdownGraceSeconds")]
+    [InlineData("workers[0].settings.Worker.ShutdownGrace=00:05:00", "Set shutdownGraceSeconds")]
+    [InlineData("workers[0].gateway.secrets[0]=openai", "has no gateway")]
+    [InlineData("workers[0].successor=pay.3", "has the successor \"pay.3\"")]
+    [InlineData("workers[1].definition=pay.v1", "would share the Deployment")]
+    [InlineData("workers[1].autoscaling.minReplicas=11", "minReplicas above maxReplicas")]
+    [InlineData("workers[2].autoscaling.enabled=true", "is a voter")]
+    public async Task Refuses_a_wrong_value(string value, string message)
+    {
+        var rendering = Chart.RenderAsync(JsonNode.Parse(Production)!, "default", "--set", value);
+
+        (await Should.ThrowAsync<InvalidOperationException>(rendering))
+            .Message.Split("Error:", 2)[1]
+            .ShouldContain(message, Case.Sensitive);
+    }
+
+    [Fact]
+    public async Task Accepts_the_values_of_the_manual()
+    {
+        var folder = Directory.CreateTempSubdirectory("coordination-values-");
+        var blocks = ManualBlock.All.Where(block => block is { Page: "docs/operating/kubernetes.md", Mark: "yaml" }).ToList();
+        blocks.Count.ShouldBeGreaterThan(2);
+
+        foreach (var block in blocks)
+        {
+            // Each later block changes the first.
+            var (first, file) = (Path.Combine(folder.FullName, "first"), Path.Combine(folder.FullName, "values"));
+            await File.WriteAllTextAsync(first, blocks[0].Text, TestContext.Current.CancellationToken);
+            await File.WriteAllTextAsync(file, block.Text, TestContext.Current.CancellationToken);
+            var manifests = await Chart.RenderAsync(new JsonObject(), "default", "--values", first, "--values", file);
+            manifests.Keys.ShouldContain("Deployment/shop-host");
+        }
+
+        folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public void Has_the_version_of_the_packages() =>
+        Checkout.Read("deploy/Chart.yaml").ShouldContain($"\nversion: {string.Join('.', Feed.Built.Split('.')[..2])}.0\n");
+}
