@@ -13,6 +13,8 @@ defaults: "0.6"
 trial:
   enabled: false
   postgresImage: postgres:17
+  # The user postgres in that image.
+  postgresUid: 999
   rabbitmqImage: rabbitmq:4-management
   # The size of each server's volume, such as 5Gi. Without one, a server loses its data with its pod.
   storage: ""

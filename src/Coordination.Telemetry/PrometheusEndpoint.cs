@@ -21,7 +21,7 @@ internal sealed class PrometheusEndpoint : IHostedService, IDisposable
     private readonly BaseExportingMetricReader reader;
     private readonly MeterProvider meters;
     private readonly Uri address;
-    private Task serving = Task.CompletedTask;
+    private volatile bool isClosed;
 
     /// <summary>Counts from now on, because a host creates all its services before it starts the first.</summary>
     private PrometheusEndpoint(Uri address)
@@ -63,19 +63,19 @@ internal sealed class PrometheusEndpoint : IHostedService, IDisposable
             throw Invalid($"{Setting} is \"{address.OriginalString}\", where the process cannot listen: {error.Message}");
         }
 
-        serving = ServeAsync();
+        _ = ServeAsync();
         return Task.CompletedTask;
     }
 
     public Task StopAsync(CancellationToken cancellationToken)
     {
-        listener.Close();
-        return serving;
+        Close();
+        return Task.CompletedTask;
     }
 
     public void Dispose()
     {
-        listener.Close();
+        Close();
         lock (gate)
         {
             meters.Dispose();
@@ -95,9 +95,16 @@ internal sealed class PrometheusEndpoint : IHostedService, IDisposable
     private static bool IsDisconnection(Exception error) =>
         error is HttpListenerException or ObjectDisposedException or InvalidOperationException or IOException;
 
+    private void Close()
+    {
+        isClosed = true;
+        listener.Close();
+    }
+
+    /// <summary>Nothing waits for its end, because a listener that is closing may never complete a wait for a request.</summary>
     private async Task ServeAsync()
     {
-        while (listener.IsListening)
+        while (!isClosed)
         {
             try
             {

@@ -55,6 +55,19 @@ public sealed class The_settings_of_a_deployed_worker
         await program.StopAsync(Cancel);
     }
 
+    /// <summary>A listener that is closing still says that it listens, and never completes another wait for a request.</summary>
+    [Fact(Timeout = 60_000)]
+    public async Task Never_keep_a_program_that_serves_metrics_from_stopping()
+    {
+        var url = $"http://127.0.0.1:{FreePort.Next()}";
+        for (var times = 0; times < 100; times++)
+        {
+            using var program = WithTelemetry(url);
+            await program.StartAsync(Cancel);
+            await program.StopAsync(TestContext.Current.CancellationToken);
+        }
+    }
+
     [Theory, InlineData("9464"), InlineData("https://0.0.0.0:9464"), InlineData("http://0.0.0.0:9464/metrics")]
     public void Name_a_wrong_address_for_metrics(string url) =>
         Should.Throw<OptionsValidationException>(() => WithTelemetry(url)).Message.ShouldContain("expected http://ADDRESS:PORT");
@@ -90,7 +103,7 @@ public sealed class The_settings_of_a_deployed_worker
         builder
             .AddCoordination()
             .AddAgent<Payer>(
-                new AgentContract<string, string>("pay"),
+                new AgentContract<Order, Order>("pay"),
                 agent =>
                 {
                     agent.Definition = "pay.2";
@@ -101,8 +114,10 @@ public sealed class The_settings_of_a_deployed_worker
         return program.Services.GetRequiredService<WorkerOptions>();
     }
 
-    private sealed class Payer : IAgent<string, string>
+    private sealed record Order(int Number);
+
+    private sealed class Payer : IAgent<Order, Order>
     {
-        public Task<string> ExecuteAsync(string input, AgentContext context, CancellationToken cancellationToken) => Task.FromResult(input);
+        public Task<Order> ExecuteAsync(Order input, AgentContext context, CancellationToken cancellationToken) => Task.FromResult(input);
     }
 }

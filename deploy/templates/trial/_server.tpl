@@ -1,7 +1,7 @@
-{{/* (root, component, ports by name). A server's Service, and its StatefulSet up to the pod's containers and volumes. */}}
+{{/* (root, component, user id, ports by name). A server's Service, and its StatefulSet up to the pod's containers and volumes. */}}
 {{- define "coordination.trialServer" -}}
 {{- $root := first . }}
-{{- $self := initial . }}
+{{- $self := slice . 0 2 }}
 apiVersion: v1
 kind: Service
 metadata: {{- include "coordination.metadata" $self | nindent 2 }}
@@ -37,8 +37,7 @@ spec:
       imagePullSecrets: {{ toJson $root.Values.imagePullSecrets }}
       securityContext:
         runAsNonRoot: true
-        # The servers' user in both official images.
-        runAsUser: 999
+        runAsUser: {{ index . 2 }}
         runAsGroup: 999
         fsGroup: 999
         # Both servers refuse some of their files if the group may write them.

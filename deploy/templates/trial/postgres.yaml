@@ -8,7 +8,7 @@ data:
     alter role coordination_owner createrole;
     grant pg_signal_backend to coordination_owner;
 ---
-{{- include "coordination.trialServer" (list $ "postgres" (dict "postgres" 5432)) }}
+{{- include "coordination.trialServer" (list $ "postgres" .Values.trial.postgresUid (dict "postgres" 5432)) }}
       containers:
         - name: postgres
           {{- include "coordination.container" (list $ .Values.trial.postgresImage) | nindent 10 }}

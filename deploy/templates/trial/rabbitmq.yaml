@@ -4,7 +4,7 @@ kind: ConfigMap
 metadata: {{- include "coordination.metadata" (list $ "rabbitmq") | nindent 2 }}
 data: {{- (.Files.Glob "rabbitmq/coordination.conf").AsConfig | nindent 2 }}
 ---
-{{- include "coordination.trialServer" (list $ "rabbitmq" (dict "amqp" 5672 "management" 15672)) }}
+{{- include "coordination.trialServer" (list $ "rabbitmq" 999 (dict "amqp" 5672 "management" 15672)) }}
       containers:
         - name: rabbitmq
           {{- include "coordination.container" (list $ .Values.trial.rabbitmqImage) | nindent 10 }}

@@ -67,6 +67,9 @@ public sealed class The_chart_on_a_cluster(Feed feed, ITestOutputHelper output)
         var trial = JsonNode.Parse(
             $$"""{ "image": "{{images.Command}}", "trial": { "enabled": true }, "host": { "replicas": 1 }, "teams": { "payments": {}, "refunds": {} } }"""
         )!;
+        trial["trial"]!["postgresUid"] = JsonNode.Parse(
+            await Chart.RunAsync("docker", "run", "--rm", Images.Postgres, "id", "-u", "postgres")
+        );
         await cluster.DeployAsync("trial", trial);
         await cluster.HelmAsync("test", "trial");
         trial["host"]!["replicas"] = 0;

@@ -53,7 +53,7 @@ spec:
   containers:
     - name: shop
       image: IMAGE
-      command: [/venv/bin/python, /programs/outside.py]
+      command: [python3, /programs/outside.py]
       env:
         - { name: TOKEN, valueFrom: { secretKeyRef: { name: tokens, key: token } } }
       readinessProbe: { tcpSocket: { port: 8000 }, periodSeconds: 2 }
