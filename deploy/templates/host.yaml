@@ -28,6 +28,12 @@
 {{- if $host.keysClaim }}
 {{- $_ := set $settings "Monitor" (dict "KeysFolder" "/run/coordination/keys") }}
 {{- end }}
+{{- if dig "Monitor" "AllowAnonymous" "" $host.settings }}
+{{- /* A host with such a monitor answers only to the names that it knows, on its API too. */}}
+{{- $service := printf "%s-host.%s" .Release.Name .Release.Namespace }}
+{{- $names := list "localhost" "127.0.0.1" (printf "%s-host" .Release.Name) $service (printf "%s.svc" $service) (printf "%s.svc.cluster.local" $service) }}
+{{- $settings = mergeOverwrite $settings (dict "Monitor" (dict "AllowedHosts" (append $names .Values.ingress.host | compact | join ","))) }}
+{{- end }}
 {{- /* A host reads these files only at startup, so a change must replace its pod. */}}
 {{- $checksum := toJson (list $files $tokens) | sha256sum }}
 apiVersion: v1

@@ -9,7 +9,10 @@
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: {{- include "coordination.metadata" $self | nindent 2 }}
+metadata:
+  {{- include "coordination.metadata" $self | nindent 2 }}
+  annotations:
+    coordination/agent-type: {{ quote .type }}
 spec:
   {{- if not .autoscaling.enabled }}
   replicas: {{ .replicas }}

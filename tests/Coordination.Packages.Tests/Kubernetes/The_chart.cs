@@ -15,7 +15,7 @@ public sealed class The_chart
           "setup": { "secret": "setup-login" },
           "host": {
             "secret": "host-login",
-            "settings": { "Runs": { "MaxStoredBytes": 2000000, "AgentTypes": ["outside"] }, "Monitor": { "EnvironmentName": "$(HOME): \"a\"" } },
+            "settings": { "Runs": { "MaxStoredBytes": 2000000, "AgentTypes": ["outside"] }, "Monitor": { "AllowAnonymous": "viewer", "EnvironmentName": "$(HOME): \"a\"" } },
             "consensus": { "voters": [{ "name": "judge" }] }
           },
           "api": { "tools": [{ "name": "pay", "description": "Pays.", "agentType": "pay" }], "tokensSecret": "tokens" },
@@ -65,6 +65,7 @@ public sealed class The_chart
     [InlineData("Deployment/shop-host", "Runs__MaxStoredBytes\", value: \"2000000\"")]
     [InlineData("Deployment/shop-host", "Runs__AgentTypes__2\", value: \"pay\"")]
     [InlineData("Deployment/shop-host", """EnvironmentName", value: "$$(HOME): \"a\"" """)]
+    [InlineData("Deployment/shop-host", "shop-host.default.svc.cluster.local,agents.example.org")]
     [InlineData("Deployment/shop-agent-pay-v1", "ShutdownGrace\", value: \"00:02:05\"")]
     [InlineData("Deployment/shop-agent-pay-v1", "terminationGracePeriodSeconds: 155")]
     [InlineData("Deployment/shop-agent-judge-v1", "replicas: 0")]
@@ -141,6 +142,8 @@ public sealed class The_chart
     [InlineData("host.replica=3", "replica")]
     [InlineData("database.options=Password=secret", "Put it into the login's Secret")]
     [InlineData("broker.management=http://admin:secret@rabbit-1", "management")]
+    [InlineData("host.settings.Monitr.Enabled=true", "Monitr")]
+    [InlineData("api.tools[0].agentType=pya", "\"pya\", which no worker has")]
     [InlineData("api.tokensSecret=", "api.tools needs api.tokensSecret")]
     [InlineData("host.settings.Monitor.Oidc.ClientId=monitor", "needs host.keysClaim")]
     [InlineData("metrics.prometheusUrl=", "workers[0] (pay) has autoscaling, which needs")]

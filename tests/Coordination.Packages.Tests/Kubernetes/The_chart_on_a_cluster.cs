@@ -170,6 +170,11 @@ public sealed class The_chart_on_a_cluster(Feed feed, ITestOutputHelper output)
     private async Task RollOutBrokenReleaseAsync()
     {
         var (paying, refunding) = (await cluster.PodsAsync(Pay), await cluster.PodsAsync(Refund));
+        var renamed = values.DeepClone();
+        renamed["workers"]![1]!["definition"] = "refund.9";
+        (await Should.ThrowAsync<InvalidOperationException>(cluster.DeployAsync("shop", renamed))).Message.ShouldContain(
+            "would be deleted"
+        );
         var broken = values.DeepClone();
         broken["workers"]![0]!["settings"] = JsonNode.Parse("""{ "Broker": "amqp://team-payments@trial-rabbitmq:15672/coordination" }""");
         broken["workers"]![1]!["env"] = JsonNode.Parse("""[{ "name": "DEFINITION", "value": "refund.9" }]""");
