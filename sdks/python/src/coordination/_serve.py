@@ -57,7 +57,8 @@ def _token_in_file() -> str | None:
 
 
 async def _serve(worker: Worker, handlers: dict[signal.Signals, Any], lifespan: Lifespan) -> None:
-    address, token = os.environ.get("COORDINATION_GATEWAY"), os.environ.get("COORDINATION_GATEWAY_TOKEN") or _token_in_file()
+    address = os.environ.get("COORDINATION_GATEWAY")
+    token = os.environ.get("COORDINATION_GATEWAY_TOKEN") or _token_in_file()
     if not address or not token:
         raise GatewayError(
             "This program needs a gateway. Start it with `coordination dev -- python FILE` or "

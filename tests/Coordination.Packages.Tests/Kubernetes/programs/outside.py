@@ -29,7 +29,9 @@ def submit(agent):
         number = len(runs)
         runs[number] = None
     try:
-        runs[number] = call_api(f"agents/{agent}/runs", {"input": {"number": number, "keyed": bool(load["keyed"])}})["id"]
+        runs[number] = call_api(f"agents/{agent}/runs", {"input": {"number": number, "keyed": bool(load["keyed"])}})[
+            "id"
+        ]
     except OSError as error:
         refused.append(f"order {number} at {time.strftime('%T')}: {error}")
 
