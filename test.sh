@@ -417,11 +417,14 @@ need_dotnet() {
     mkdir -p "$results"
 }
 
+# build [what to install while the compiler runs]
 build() {
+    local install=${1:-true}
+    install_and_check() { "$install"; check_format; }
     install_node
     command -v shellcheck >/dev/null || install_packages "install ShellCheck" shellcheck
     say "building"
-    side_by_side check_format compile
+    side_by_side install_and_check compile
     # The Release build has installed what the page needs, and checked its types.
     side_by_side lint_page test_page
     case $shard in '' | 1/*) side_by_side test_python test_typescript ;; esac
@@ -493,16 +496,22 @@ if [ $requirements = yes ] && [ -x "$run" ] && [ -e "$results/full/commit" ] && 
     exec "$run" requirements
 fi
 
+install_tools() {
+    prepare_servers
+    if [ $all = yes ] || [ -z "$part" ] || [ "$part" = models ]; then install_model_server; fi
+    install_browser
+    install_pika
+    install_pgbouncer
+    install_nginx
+    install_helm
+}
+install_tools_and_test_alerts() { install_tools; test_alerts; }
+
 choose_servers
-prepare_servers
-if [ $all = yes ] || [ -z "$part" ] || [ "$part" = models ]; then install_model_server; fi
-install_browser
-install_pika
-install_pgbouncer
-install_nginx
-install_helm
-test_alerts
-build
+servers_of_suites >/dev/null
+build install_tools_and_test_alerts
+# The installation ran in another shell, so this call only sets its variables.
+install_tools >/dev/null
 if [ ${#unsteady[@]} -gt 0 ]; then exec "$run" unsteady "$first" "${unsteady[@]}"; fi
 code=0
 if [ $all = yes ] || [ -z "$part" ]; then

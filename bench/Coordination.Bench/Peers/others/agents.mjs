@@ -18,7 +18,7 @@ async function firstPart(client, key) {
   const messages = [{ role: 'user', content: key + 'some text '.repeat(10_000) }]
   const started = performance.now()
   let first
-  for await (const _ of await client.chat.completions.create({ model: 'scripted', messages, stream: true })) first ??= performance.now()
+  for await (const _part of await client.chat.completions.create({ model: 'scripted', messages, stream: true })) first ??= performance.now()
   return first - started
 }
 
