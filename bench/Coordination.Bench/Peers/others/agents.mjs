@@ -18,7 +18,9 @@ async function firstPart(client, key) {
   const messages = [{ role: 'user', content: key + 'some text '.repeat(10_000) }]
   const started = performance.now()
   let first
-  for await (const _part of await client.chat.completions.create({ model: 'scripted', messages, stream: true })) first ??= performance.now()
+  for await (const part of await client.chat.completions.create({ model: 'scripted', messages, stream: true })) {
+    if (part.choices.length > 0) first ??= performance.now()
+  }
   return first - started
 }
 
