@@ -153,8 +153,8 @@ export MSBUILDDISABLENODEREUSE=1
 # Some CI images turn the compiler server off. The compiler and its analyzers would then start again for each of 60 projects.
 export UseSharedCompilation=true
 # Programs that live for seconds earn back neither what the runtime learns about their code, nor small heaps, nor a second view of each compiled method, nor a
-# second compilation of what is called 30 times: 0x3E8 are 1,000.
-export DOTNET_TieredPGO=0 DOTNET_GCgen0size=0x4000000 DOTNET_EnableWriteXorExecute=0 DOTNET_TC_CallCountThreshold=0x3E8
+# second compilation of what is called 30 times: 0x2710 are 10,000.
+export DOTNET_TieredPGO=0 DOTNET_GCgen0size=0x4000000 DOTNET_EnableWriteXorExecute=0 DOTNET_TC_CallCountThreshold=0x2710
 # A thread that spins while it waits for work takes the processor of another program.
 export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 
@@ -408,6 +408,8 @@ test_typescript() (
     step typescript-tests npm --prefix sdks/typescript test
 )
 
+test_typescript_and_page() { lint_page; test_page; test_typescript; }
+
 # A pipeline keeps both commands in the foreground, so that Ctrl-C ends both.
 side_by_side() { { "$1" >&3 | "$2"; } 3>&1; }
 
@@ -426,8 +428,10 @@ build() {
     say "building"
     side_by_side install_and_check compile
     # The Release build has installed what the page needs, and checked its types.
-    side_by_side lint_page test_page
-    case $shard in '' | 1/*) side_by_side test_python test_typescript ;; esac
+    case $shard in
+    '' | 1/*) side_by_side test_python test_typescript_and_page ;;
+    *) side_by_side lint_page test_page ;;
+    esac
 }
 
 # Sets first, and second where two kinds of servers are wanted and had.

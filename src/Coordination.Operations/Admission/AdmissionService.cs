@@ -41,7 +41,7 @@ internal sealed class AdmissionService(IUnitOfWorkFactory units, AdmissionClient
 
     public async Task<AdmissionList> ListAsync(CancellationToken cancellationToken)
     {
-        var refused = await units.QueryAsync(RefusalAttention.Query, RefusalAttention.Read, cancellationToken);
+        var refused = await units.QueryAsync(RecentRefusals.Query, RecentRefusals.Read, cancellationToken);
         var refusals = refused.ToDictionary(one => one.LimitId, one => one.Refusals, StringComparer.Ordinal);
         AdmissionLimit[] all = [.. await limits.ListAsync(cancellationToken), AdmissionRules.AgentDefault, AdmissionRules.CallerDefault];
         return new([

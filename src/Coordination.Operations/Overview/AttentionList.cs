@@ -37,7 +37,7 @@ internal sealed record Situation
     /// <summary>Locks with a wait longer than <see cref="LockAttention.After"/>.</summary>
     public IReadOnlyList<LockView> Locks { get; init; } = [];
 
-    public IReadOnlyList<RefusalAttention> Refusals { get; init; } = [];
+    public IReadOnlyList<RecentRefusals> Refusals { get; init; } = [];
     public VacuumBlocker? Blocker { get; init; }
     public IReadOnlyList<OutdatedProcess> Outdated { get; init; } = [];
 }

@@ -152,7 +152,7 @@ internal sealed class OverviewReads
             Failed = await runs.FailedAsync(at.AddHours(-1), cancellationToken),
             Versions = await VersionsAsync(cancellationToken),
             Unknown = await UnknownAsync(at.AddHours(-1), cancellationToken),
-            Refusals = await reads.QueryAsync(RefusalAttention.Query, RefusalAttention.Read, cancellationToken),
+            Refusals = await reads.QueryAsync(RecentRefusals.Query, RecentRefusals.Read, cancellationToken),
             Deaf = await notices.DeafAsync(cancellationToken),
             SpendAlerts = await spend.AlertsAsync(cancellationToken),
             Backends = await backends.ActiveAsync(cancellationToken),

@@ -15,13 +15,13 @@ internal static class StepBacklog
         var groups = await queries.QueryAsync(
             $"""
             WITH work AS MATERIALIZED (
-              SELECT w.run_id, w.step_id, w.status = 'compensating' AS compensating, w.agent_type, c.id AS claim, c.needs_contract, c.needs_definition
+              SELECT w.run_id, w.step_id, w.status = 'compensating' AS compensating, w.agent_type, c.epoch, c.needs_contract, c.needs_definition
               FROM coordination.coord_v1_waits w
-              LEFT JOIN coordination.step_claim c
+              LEFT JOIN coordination.coord_v1_claims c
                 ON c.run_id = w.run_id AND c.step_id = w.step_id AND c.attempt = w.attempt AND c.compensating = (w.status = 'compensating')
               WHERE w.reason IN ('queued', 'no-compatible-worker')
               UNION ALL
-              SELECT run_id, step_id, compensating, agent_type, id, needs_contract, needs_definition FROM coordination.step_claim
+              SELECT run_id, step_id, compensating, agent_type, epoch, needs_contract, needs_definition FROM coordination.coord_v1_claims
               WHERE state = 'open' AND owner IS NOT NULL AND expires_at > statement_timestamp()),
             runs AS (SELECT DISTINCT run_id FROM work),
             planned AS (
@@ -34,7 +34,7 @@ internal static class StepBacklog
             SELECT agent, compensating, COALESCE(needs_contract, CASE WHEN agent = planned_agent THEN contract END) AS contract, definition, count(*) AS steps
             FROM (
               -- Until a compensation is claimed, the view names the step's agent type, and not the one that compensates it.
-              SELECT COALESCE(CASE WHEN w.compensating AND w.claim IS NULL THEN p.undone_by END, w.agent_type, '') AS agent, w.compensating,
+              SELECT COALESCE(CASE WHEN w.compensating AND w.epoch IS NULL THEN p.undone_by END, w.agent_type, '') AS agent, w.compensating,
                 w.needs_contract, p.agent_type AS planned_agent, p.contract, COALESCE(b.definition, w.needs_definition, '') AS definition
               FROM work w
               LEFT JOIN planned p ON p.run_id = w.run_id AND p.step_id = w.step_id

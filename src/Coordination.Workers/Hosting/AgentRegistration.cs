@@ -127,6 +127,8 @@ internal sealed partial class AgentRegistration : IClaimTaker
 
     public string Definition => Options.Definition ?? Contract;
 
+    public AgentVersion Version => new(Type, Contract, Definition, Options.ContinuesFrom);
+
     public Type Class { get; }
 
     /// <summary>Tells whether the container calls the class's constructor, as opposed to a factory of the application.</summary>
