@@ -45,8 +45,8 @@ public sealed class The_host(EmbeddedServer server)
             ("Coordination__Mcp__ToolsFile", EmbeddedServer.Tools),
             ("Coordination__Runs__AgentTypes__0", "sleeper")
         );
+        var first = await new RawClient(installation.Url, null).StartAsync("doze", new { seconds = 600, requestKey = "k" });
         var client = new RawClient(installation.Url, null) { HasTasks = false };
-        var first = (await client.CallAsync("sleep", new { seconds = 600, requestKey = "k" }))["structuredContent"]!["runId"]!;
 
         // The call reads its run once, and then polls it.
         var reads = 0;
@@ -55,7 +55,7 @@ public sealed class The_host(EmbeddedServer server)
             if (text.Contains("journal_head") && Interlocked.Increment(ref reads) == 3)
                 proxy.CutAtRequest("journal_head", times: int.MaxValue);
         };
-        var repeated = await client.CallAsync("sleep", new { seconds = 600, requestKey = "k" });
+        var repeated = await client.CallAsync("doze", new { seconds = 600, requestKey = "k" });
 
         proxy.Struck.ShouldBePositive();
         repeated.Text().ShouldStartWith($"Run {first} is still running. Do not repeat the call.");

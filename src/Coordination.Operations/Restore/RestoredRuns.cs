@@ -34,8 +34,7 @@ internal sealed class RestoredRuns(IUnitOfWorkFactory units, EnvelopeFactory env
         {
             await using var work = units.Create(alone: true);
             commands.Cancel(work, id, tenant, viewer.Name, RestoreLog.Reason, force: true, urgent: true);
-            if (audited.Add(id))
-                await audit.CommitAsync(work, Cancellation(id, viewer), ct);
+            await (audited.Add(id) ? audit.CommitAsync(work, Cancellation(id, viewer), ct) : work.CommitAsync(ct));
         }
         foreach (var (attempt, wasExecuted) in (await ObsoleteAsync(file, ct)).Where(one => sentResults.Add(one.Attempt)))
             await SkipAsync(attempt, wasExecuted, viewer, ct);

@@ -96,7 +96,11 @@ internal sealed class StepExecutor(
             if (effects is not null)
             {
                 await effects.ResumeAsync(stop);
-                if (command is ExecuteCommand && effects.Resumed.Count == 0 && options.Deployment?.SuccessorOf(agent.Version) is { } successor)
+                if (
+                    command is ExecuteCommand
+                    && effects.Resumed.Count == 0
+                    && options.Deployment?.SuccessorOf(agent.Version) is { } successor
+                )
                 {
                     return new AttemptOutcome.Suspend(new Wait.CompatibleWorker(null, successor));
                 }

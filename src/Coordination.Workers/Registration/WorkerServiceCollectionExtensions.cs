@@ -205,7 +205,16 @@ public static class WorkerServiceCollectionExtensions
         services.AddSingleton<IPostConfigureOptions<WorkerOptions>>(provider => new PostConfigureOptions<WorkerOptions>(
             name: null,
             options =>
-                options.Deployment = DeployedAgent.Read(provider.GetService<IConfiguration>(), [.. provider.GetServices<AgentRegistration>().SelectMany(agent => agent.Versions).Distinct().Select(agent => agent.Version)])
+                options.Deployment = DeployedAgent.Read(
+                    provider.GetService<IConfiguration>(),
+                    [
+                        .. provider
+                            .GetServices<AgentRegistration>()
+                            .SelectMany(agent => agent.Versions)
+                            .Distinct()
+                            .Select(agent => agent.Version),
+                    ]
+                )
         ));
         services.AddSingleton(provider => provider.GetRequiredService<IOptions<WorkerOptions>>().Value);
         services.AddSingleton<WorkerIdentity>();
