@@ -61,7 +61,7 @@ public abstract class AdmissionContract(AdmissionSite site)
         var accepted = ids.Where((_, i) => outcomes[i] is null).ToList();
         accepted.Count.ShouldBe(10);
         outcomes.OfType<AdmissionRefusal>().ShouldAllBe(cause => cause == AdmissionRefusal.AgentRuns);
-        (await site.Get<IUnitOfWorkFactory>().QueryAsync(RefusalAttention.Query, RefusalAttention.Read, Token))
+        (await site.Get<IUnitOfWorkFactory>().QueryAsync(RecentRefusals.Query, RecentRefusals.Read, Token))
             .Select(refused => refused.Item().Title)
             .ShouldContain("The limit agent:flood refuses submissions");
         // The same test on the other database may run meanwhile.
