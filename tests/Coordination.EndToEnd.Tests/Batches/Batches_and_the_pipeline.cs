@@ -86,25 +86,25 @@ public sealed class Batches_and_the_pipeline
     [Theory, InlineData("0.5", false), InlineData("0.6", true)]
     public async Task Exported_telemetry_leaves_the_batches_on_under_the_new_defaults(string defaults, bool hasBatches)
     {
-        var traces = new ConcurrentBag<ActivityTraceId>();
+        var spans = new ConcurrentBag<Activity>();
         using var listener = new ActivityListener
         {
             ShouldListenTo = source => source.Name is "MassTransit" or PersistenceMetrics.Name,
             Sample = (ref _) => ActivitySamplingResult.AllDataAndRecorded,
-            ActivityStopped = span =>
-            {
-                if (span.GetTagItem("coordination.run_id") is not null)
-                    traces.Add(span.TraceId);
-            },
+            ActivityStopped = spans.Add,
         };
         ActivitySource.AddActivityListener(listener);
         await using var fleet = await StartAsync(_ => { }, defaults);
+        // Without a caller's trace, each try to handle a submission begins one, and a batch may leave the submission to the pipeline.
+        using var caller = new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start();
+        var run = await fleet.SubmitAsync(Courier.Chain(3));
 
-        await fleet.EndsAsync([await fleet.SubmitAsync(Courier.Chain(3))]);
+        await fleet.EndsAsync([run]);
 
         fleet.All<PersistenceMetrics>().ShouldAllBe(process => process.BatchedTotal > 0 == hasBatches);
-        traces.Count.ShouldBeGreaterThan(3);
-        traces.Distinct().ShouldHaveSingleItem();
+        var own = spans.Where(span => $"{span.GetTagItem("coordination.run_id")}" == $"{run}").ToList();
+        own.Count.ShouldBeGreaterThan(3);
+        own.Where(span => span.TraceId != caller.TraceId).Select(span => span.DisplayName).ShouldBeEmpty();
     }
 
     [Fact]
