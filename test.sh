@@ -16,13 +16,14 @@ on real RabbitMQ and PostgreSQL, a test of each guarantee in the README. The ser
 is available. Otherwise they are private processes, whose packages are installed with apt-get if they are missing (root or sudo).
 
 The following options make a Release build with the analyzers and the monitor's page, and check the formatting. They install
-Node.js, ShellCheck and, except for --check and --unit, Chromium, its fonts, PgBouncer, nginx, promtool and Python's pika with apt-get
-if these are missing. The tests against a real model server, which --all and the suite "models" include, use the llama-server in
+Node.js, ShellCheck and, except for --check and --unit, Chromium, its fonts, PgBouncer, nginx and Python's pika with apt-get if these
+are missing. All but --check also install promtool. The tests against a real model server, which --all and the suite "models" include, use the llama-server in
 COORDINATION_LLAMA_SERVER or on the PATH. Without one, micromamba installs it from conda-forge into artifacts/llama (1 GB).
 These options also check and test both SDKs. Unless COORDINATION_PYTHON and COORDINATION_PYTHON_LANGGRAPH name interpreters,
 micromamba installs the two environments of sdks/python into artifacts/python and artifacts/python-langgraph (600 MB).
 Unless COORDINATION_NODE and COORDINATION_NODE_NEWEST name programs with npm in their folders, it installs Node.js 22 and 26 into
-artifacts/node and artifacts/node-newest (300 MB). It installs Helm and kubectl into artifacts/kubernetes unless they are on the PATH.
+artifacts/node and artifacts/node-newest (300 MB). Except for --check, it installs Helm and kubectl into artifacts/kubernetes
+unless they are on the PATH.
 
   --check         what to run before a commit, in about five minutes: formatting, an incremental build of every project, the
                   tests of the code's structure and of the manual's pages, and every other quick test that needs no server
