@@ -84,6 +84,19 @@ internal static class Code_of_the_manual
         {
             await context.CallAsync("pay", payer, claim, plan => plan.Decision("claims", "Pay?", allow: Verdict.Pay), token);
         }
+
+        public sealed record Claim(int Cents);
+
+        public interface IClaimBank
+        {
+            Task<string> PayAsync(string key, int cents, CancellationToken cancellationToken);
+        }
+
+        public static async Task PayApprovedAsync(Claim claim, IClaimBank bank, AgentContext context)
+        {
+            var pay = new EffectTool("pay", EffectClass.Keyed) { Tier = "T1" };
+            await context.Effect(pay, claim, (key, token) => bank.PayAsync(key, claim.Cents, token), decision: context.Decision);
+        }
     }
 
     internal static class Operating
