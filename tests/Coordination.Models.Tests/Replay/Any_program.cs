@@ -49,9 +49,28 @@ public sealed class Any_program(ITestOutputHelper output)
     [Theory]
     [InlineData(Hops.InRaces, true, 70), InlineData(Hops.InRaces, false, 70)]
     [InlineData(Hops.Unnamed, true, 70), InlineData(Hops.Unnamed, false, 70)]
-    [InlineData(Hops.DecideRaces, true, 10), InlineData(Hops.DecideRaces, false, 10)]
+    [InlineData(Hops.DecideRaces, true, 10)]
     public Task That_the_history_cannot_follow_may_be_held_but_is_never_wrong(Hops hops, bool isStrict, int leastUnheld) =>
         CheckAsync(share: 8, leastUnheld, seed => new Trial(seed, hops, isStrict), (_, _) => true);
+
+    /// <summary>
+    /// If a delay and a call end at almost the same moment, the history shows only an effect with a new key. So does a throttle that admits another branch, which
+    /// the released replay without strictness must not hold.
+    /// </summary>
+    [Fact]
+    public async Task That_lets_a_delay_decide_a_race_without_strict_replay_rarely_acts_in_addition_and_then_marks_its_run()
+    {
+        var trials = await CheckAsync(
+            share: 8,
+            leastUnheld: 10,
+            seed => new Trial(seed, Hops.DecideRaces, isStrict: false) { MayActInAddition = true },
+            (_, _) => true
+        );
+
+        var additions = trials.Count(trial => trial.HasActedInAddition);
+        output.WriteLine($"{additions} acted in addition");
+        additions.ShouldBeLessThanOrEqualTo(1 + (trials.Length / 100));
+    }
 
     [Fact]
     public Task That_throttles_its_branches_is_not_held_by_default() =>

@@ -50,6 +50,11 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
     /// <summary>The number of executions after which the step is cancelled and cleans up; null if it goes on to its end.</summary>
     public int? CancelledAfter { get; init; }
 
+    /// <summary>Whether the program may act twice at one position under different keys, provided that its run is marked as diverged.</summary>
+    public bool MayActInAddition { get; init; }
+
+    public bool HasActedInAddition => world.Acts.CountBy(act => act.Split(' ')[0]).Any(position => position.Value > 1);
+
     /// <summary>The number of payments that the clean-up has released.</summary>
     public int Releases => world.Acts.Count(act => act.StartsWith("release ", StringComparison.Ordinal));
 
@@ -98,6 +103,13 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
                 execution.ExecuteAsync(() => agent.RunAsync(program, agent.Change == Change.Input ? "changed" : ""))
             );
             await Task.WhenAny(output).WaitAsync(TimeSpan.FromSeconds(60));
+            // An execution that crashes may lose the mark, which the next one sets again.
+            if (MayActInAddition && HasActedInAddition && !execution.HasCrashed)
+            {
+                (await journal.LoadAsync(CancellationToken.None)).ShouldContain(record => record.Tool == JournalKind.DivergenceTool);
+                return true;
+            }
+
             if (output.IsCompletedSuccessfully)
             {
                 Check(await output, execution);
@@ -107,8 +119,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
             }
 
             var end = output.Exception?.InnerException;
-            var isHeld =
-                end is InputRequiredException held && held.QuestionId.StartsWith(Nondeterminism.QuestionPrefix, StringComparison.Ordinal);
+            var isHeld = end is InputRequiredException asked && IsHold(asked.QuestionId);
             log.Add(
                 $"{epoch}: {(execution.HasCrashed ? "crash" : (end as InputRequiredException)?.Question.Split('\n')[0] ?? end?.Message)}"
             );
@@ -137,6 +148,11 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
         );
         return $"{hops}, seed {seed}, strict {isStrict}: {program}\n  {log.LastOrDefault(line => line.Contains("differs")) ?? log.LastOrDefault()}\n  {file}";
     }
+
+    /// <summary>Without strict replay, a step whose new path has asked its model again waits for a person before it acts in addition.</summary>
+    private bool IsHold(string question) =>
+        question.StartsWith(Nondeterminism.QuestionPrefix, StringComparison.Ordinal)
+        || (MayActInAddition && question.StartsWith(ReplayGuard.QuestionPrefix, StringComparison.Ordinal));
 
     /// <summary>Begins the program with the calls that the change affects, so that it always leaves evidence.</summary>
     private static Node WithSubjectOf(Change change, Node program) =>
