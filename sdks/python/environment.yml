@@ -8,6 +8,7 @@ dependencies:
   - ruff=0.16
   - mypy=2.3
   - pytest=9.1
+  - griffe=1.15
   - jsonschema
   - pip
   - python-build

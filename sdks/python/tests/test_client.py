@@ -40,6 +40,14 @@ def state(status: str, **more: Any) -> httpx.Response:
     return httpx.Response(200, json={"id": RUN_ID, "agent": "shop", "status": status, "acceptedAt": NOW, **more})
 
 
+def test_a_contract_with_its_own_name_is_sent_to_its_agent_type() -> None:
+    client, requests = scripted(state("running"))
+
+    asyncio.run(client.start(Contract("sales.order.v2", Order, Order, agent_type="shop"), Order(order_id=7)))
+
+    assert requests[0].url.path == "/api/v1/agents/shop/runs"
+
+
 def test_an_undecided_submission_is_repeated_with_its_key() -> None:
     undecided = httpx.Response(503, json={"code": "UNDECIDED", "detail": ""}, headers={"Retry-After": "0"})
     client, requests = scripted(undecided, state("running"), state("completed", endedAt=NOW, output={"orderId": 8}))

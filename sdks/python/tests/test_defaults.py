@@ -170,6 +170,45 @@ def test_a_renamed_member_of_an_output_is_refused_only_under_the_new_defaults() 
         assert host.run_to_end(host.submit(shop, renamed)).line == Line()
 
 
+class Ledger(Model):
+    line: Line | None = None
+    notes: dict[str, str] = Field(default_factory=dict)
+
+
+@agent("books.v1")
+async def books(given: Ledger, ctx: Context) -> Any:
+    """Returns the stored record, and replaces its own part of it."""
+    stored = await ctx.record("ledger", dict[str, Any])
+    await ctx.record("ledger", Ledger)
+    ctx.set_record("ledger", given)
+    return stored
+
+
+@agent("seed.v1")
+async def seed(value: dict[str, Any], ctx: Context) -> None:
+    ctx.set_record("ledger", value)
+
+
+@pytest.mark.usefixtures("tool")
+@pytest.mark.parametrize("defaults", ["0.5", "0.6"])
+def test_only_the_old_defaults_drop_undeclared_members_of_an_input_or_a_record(defaults: str) -> None:
+    old = {"owner": "ann", "line": {"amountCents": 1, "tax": 2}, "notes": {"old": "x"}}
+    new = {"line": {"amountCents": 5}, "notes": {"new": "y"}}
+    anything = Contract("books.v1", dict[str, Any], dict[str, Any])
+    with TestHost([books, seed], defaults=defaults) as host:
+        host.run_to_end(host.submit(seed, old, records=["ledger"]))
+        host.run_to_end(host.submit(anything, new, records=["ledger"]))
+        stored = host.run_to_end(host.submit(anything, new, records=["ledger"]))
+        priced = host.submit(anything, {"line": {"currency": "EUR"}}, records=["ledger"])
+
+        if defaults == "0.5":
+            assert stored == new == host.run_to_end(priced)
+        else:
+            assert stored == {"owner": "ann", "line": {"amountCents": 5, "tax": 2}, "notes": {"new": "y"}}
+            with pytest.raises(RunFailed, match="the member 'currency'"):
+                host.run_to_end(priced)
+
+
 @pytest.mark.parametrize("is_strict_by_name", [False, True])
 def test_an_edited_input_type_is_admitted_by_dev_or_else_after_the_printed_command(
     is_strict_by_name: bool, tool: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -16,7 +16,6 @@ from typing import Any
 import httpx
 import pytest
 from openai import AsyncOpenAI
-from pydantic import ConfigDict
 
 from coordination import (
     Budget,
@@ -105,7 +104,6 @@ class Fee(Model):
 
 
 class Account(Model):
-    model_config = ConfigDict(extra="allow")
     fees: int = 0
 
 
@@ -233,8 +231,10 @@ async def fees(fee: Fee, ctx: Context) -> Account:
 
 
 @agent("opener.v1")
-async def opener(fee: Fee, ctx: Context) -> None:
+async def opener(fee: Fee, ctx: Context) -> dict[str, object] | None:
+    before = await ctx.record(f"account/{fee.id}", dict[str, object])
     ctx.set_record(f"account/{fee.id}", {"owner": "ann"})
+    return before
 
 
 @agent(READER)
@@ -432,9 +432,10 @@ def test_fees_add_up_in_a_record_that_keeps_the_members_of_other_agents(host: Te
     fee, records = Fee(id=17, cents=500), ["account/{/id}"]
     host.run_to_end(host.submit(opener, fee, records=records))
 
-    accounts = [host.run_to_end(host.submit(fees, fee, records=records)) for _ in range(2)]
+    for _ in range(2):
+        host.run_to_end(host.submit(fees, fee, records=records))
 
-    assert accounts[1].model_dump() == {"fees": 1_000, "owner": "ann"}
+    assert host.run_to_end(host.submit(opener, fee, records=records)) == {"fees": 1_000, "owner": "ann"}
 
 
 def test_the_payout_is_reversed_if_the_booking_fails(host: TestHost) -> None:
@@ -451,13 +452,15 @@ def test_an_exported_file_takes_types_of_your_own(host: TestHost, tmp_path: Path
     assert host.run_to_end(host.submit(contract(file, Document, Facts), Document(text="7"))) == Facts(cents=7)
 
 
-def test_an_agent_ignores_an_input_member_that_it_does_not_know(host: TestHost) -> None:
+def test_an_agent_refuses_an_input_member_that_it_does_not_know(host: TestHost) -> None:
     class Priced(Document):
-        currency: str
+        currency: str | None = None
 
     newer = Contract("reader.v1", Priced, Facts)
 
-    assert host.run_to_end(host.submit(newer, Priced(text="7", currency="EUR"))) == Facts(cents=7)
+    assert host.run_to_end(host.submit(newer, Priced(text="7"))) == Facts(cents=7)
+    with pytest.raises(RunFailed, match="the member 'currency'"):
+        host.run_to_end(host.submit(newer, Priced(text="7", currency="EUR")))
 
 
 def test_the_model_of_a_second_turn_gets_the_first(host: TestHost) -> None:

@@ -143,7 +143,7 @@ export class Client {
 function entryOf<Out, Given>(agent: Entry<Out, Given>): { name: string; path: string; output?: Schema<Out> } {
   if (typeof agent === 'string') return { name: agent, path: `agents/${segment(agent)}` }
   const contract = 'contract' in agent ? agent.contract : agent
-  return { ...entryOf(contract.name.replace(/\.v\d+$/, '')), output: contract.output }
+  return { ...entryOf(contract.agentType ?? contract.name.replace(/\.v\d+$/, '')), output: contract.output }
 }
 
 function schedulePath<Given>(agent: Entry<unknown, Given>, key: string): string {

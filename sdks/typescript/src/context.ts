@@ -10,6 +10,7 @@ import { mcpTools, type McpResult, type McpTool, type McpToolsOptions } from './
 import { modelOptions, type ModelOptions } from './models.ts'
 import type { StartMessage } from './protocol.ts'
 import { parseRecorded } from './recorded.ts'
+import { keepUnread, unreadOf, type Unread } from './records.ts'
 import { afterEffect, checking, read } from './results.ts'
 import { CHILD_SETTINGS, contractOf, RUN_SETTINGS, runMembers, type BallotChoice } from './runs.ts'
 import { jsonSchemaOf, readingSchemas, type Schema } from './schema.ts'
@@ -91,6 +92,7 @@ export class Context {
   /** Whether this step is a turn of a conversation. */
   readonly isInConversation: boolean
   readonly #start: StartMessage
+  readonly #unread = new Map<string, Unread | undefined>()
   #conversation: Conversation | undefined
 
   constructor(start: StartMessage) {
@@ -398,14 +400,19 @@ export class Context {
   /** Returns the value of a shared record that the step's plan declares. */
   record<T>(name: string, schema: Schema<T>): Promise<T | null> {
     return this.#awaited('record', async scope => {
-      const value = await scope.immediate('record', { name })
-      return value === null ? null : parseRecorded(schema, value, `The record '${name}'`)
+      const stored = await scope.immediate('record', { name })
+      const value = stored === null ? null : parseRecorded(schema, stored, `The record '${name}'`)
+      if (scope.hasNewDefaults) this.#unread.set(name, unreadOf(stored, value))
+      return value
     })
   }
 
-  /** Changes a shared record. The change is stored with the step's result. */
+  /**
+   * Changes a shared record. The change is stored with the step's result. Under the defaults 0.6, the record keeps the members that the
+   * schema of the last `record` call does not declare.
+   */
   setRecord(name: string, value: unknown): void {
-    this.#scope.notify('set', { name, value: value ?? null })
+    this.#scope.notify('set', { name, value: keepUnread(value ?? null, this.#unread.get(name)) })
   }
 
   /** Returns what the step's budgets have left, and records it. */

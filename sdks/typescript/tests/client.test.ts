@@ -67,6 +67,14 @@ const state = (status: string, more = {}) => Response.json({ id: 'r', status, ac
 const refusal = (status: number, code: string, seconds: number) =>
   Response.json({ code, detail: 'Not now.' }, { status, headers: { 'Retry-After': `${seconds}` } })
 
+test('a contract with its own name is sent to its agent type', async () => {
+  const { client, requests } = scripted(state('running'))
+
+  await client.start({ ...shop, name: 'sales.order.v2', agentType: 'shop' }, { order: 7 })
+
+  expect(new URL(requests[0]!.url).pathname).toBe('/api/v1/agents/shop/runs')
+})
+
 test('a caller starts, answers, follows, cancels, lists and schedules runs, and holds a conversation', { timeout: 60_000 }, async () => {
   const client = new Client(await startDev())
   const run = await client.start(shop, { order: 7 }, { key: 'k', labels: { shop: 'north' } })

@@ -72,3 +72,32 @@ test('a renamed member of an output is refused, and an added one is not', { time
   await expect(host.runToEnd(renamed)).rejects.toThrow(/has read 'cents' as the default.*'amount'/)
   expect(await host.runToEnd(extended)).toEqual({ lines: [{ cents: 5 }] })
 })
+
+test.each(['0.5', '0.6'])(
+  'only the old defaults drop undeclared members of an input or a record: %s',
+  { timeout: 60_000 },
+  async defaults => {
+    const Ledger = z.object({ line: z.object({ cents: z.int() }).nullable(), notes: z.record(z.string(), z.string()) })
+    const seed = agent('seed.v1', { input: z.looseObject({ owner: z.string() }) }, (value, ctx) => ctx.setRecord('ledger', value))
+    const books = agent('books.v1', { input: Ledger }, async (given, ctx) => {
+      const stored = await ctx.record('ledger', z.unknown())
+      await ctx.record('ledger', Ledger)
+      ctx.setRecord('ledger', given)
+      return stored
+    })
+    const [given, settings] = [{ line: { cents: 5 }, notes: { new: 'y' } }, { records: ['ledger'] }]
+    await using host = await TestHost.start([books, seed], { defaults })
+    await host.runToEnd(await host.submit(seed, { owner: 'ann', line: { cents: 1, tax: 2 }, notes: { old: 'x' } }, settings))
+    await host.runToEnd(await host.submit(books, given, settings))
+
+    const stored = await host.runToEnd(await host.submit(books, given, settings))
+    const priced = await host.submit({ name: 'books.v1' }, { ...given, line: { cents: 5, currency: 'EUR' } }, settings)
+
+    if (defaults === '0.5') {
+      expect([stored, await host.runToEnd(priced)]).toEqual([given, given])
+    } else {
+      expect(stored).toEqual({ owner: 'ann', line: { cents: 5, tax: 2 }, notes: { new: 'y' } })
+      await expect(host.runToEnd(priced)).rejects.toThrow("the member 'currency'")
+    }
+  },
+)

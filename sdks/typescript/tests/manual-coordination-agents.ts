@@ -18,7 +18,7 @@ const Line = z.object({ text: z.string() })
 const Ticket = z.object({ customer: z.string(), order: z.string(), cents: z.int() })
 const Transfer = z.object({ from: z.int(), to: z.int(), cents: z.int() })
 const Fee = z.object({ id: z.int(), cents: z.int() })
-const Account = z.looseObject({ fees: z.int().default(0) })
+const Account = z.object({ fees: z.int().default(0) })
 const Notes = Line.extend({ count: z.int(), history: z.array(z.object({ content: z.string() })) })
 
 export const contracts = {
@@ -110,10 +110,10 @@ export const mover = agent('mover.v1', { input: Transfer }, async (transfer, ctx
   await ctx.child('move', bookkeeper, transfer, { locks: ['ledger/{/from}', 'ledger/{/to}'] })
 })
 
-export const fees = agent('fees.v1', { input: Fee, output: Account }, async (fee, ctx) => {
+export const fees = agent('fees.v1', { input: Fee }, async (fee, ctx) => {
   const account = await ctx.record(`account/${fee.id}`, Account)
-  ctx.setRecord(`account/${fee.id}`, { ...account, fees: (account?.fees ?? 0) + fee.cents })
-  return (await ctx.record(`account/${fee.id}`, Account))!
+  ctx.setRecord(`account/${fee.id}`, { fees: (account?.fees ?? 0) + fee.cents })
+  return ctx.record(`account/${fee.id}`, z.unknown())
 })
 
 export const opener = agent('opener.v1', { input: Fee }, (fee, ctx) => ctx.setRecord(`account/${fee.id}`, { owner: 'ann' }))

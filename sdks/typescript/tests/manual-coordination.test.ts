@@ -158,8 +158,10 @@ test('an exported file takes schemas of your own', async () => {
   expect(await host.runToEnd(await host.submit(contract(file, { input: Document, output: Facts }), { text: '7' }))).toEqual({ cents: 7 })
 })
 
-test('an agent ignores an input member that it does not know', async () => {
-  expect(await host.runToEnd(await host.submit({ name: 'reader.v1' }, { text: '7', currency: 'EUR' }))).toEqual({ cents: 7 })
+test('an agent refuses an input member that it does not know', async () => {
+  const run = await host.submit({ name: 'reader.v1' }, { text: '7', currency: 'EUR' })
+
+  await expect(host.runToEnd(run)).rejects.toThrow("the member 'currency'")
 })
 
 test('the model of a second turn gets the first', async () => {

@@ -57,6 +57,15 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         }
 
         Read(input, validatesNested: false);
+        if (
+            context.Session.Defaults.CheckInputsInSdks
+            && Schemas?.Input is { } declared
+            && RemoteContracts.DroppedInput(declared, input) is { } dropped
+        )
+        {
+            throw new PermanentFailure(dropped, ReasonCode.ContractInvalid) { IsUnread = true };
+        }
+
         RemoteUndo.ListOf(agent, (_, _, _) => Task.CompletedTask).NoteIn(context);
         var output = AgentValue.Write(await RunAsync("execute", [], services, input, context, cancellationToken));
         return Schemas?.Output is { } schema && RemoteContracts.OutputFault(schema, output) is { } fault

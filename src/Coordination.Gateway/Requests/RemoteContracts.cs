@@ -23,6 +23,13 @@ internal static class RemoteContracts
             ? fault
             : null;
 
+    /// <summary>Returns why the agent would act without a value that its caller has given, or null.</summary>
+    public static string? DroppedInput(JsonElement schema, JsonElement input) =>
+        SchemaMatch.Dropped(WithoutNulls(input), schema) is { } member
+            ? $"The input has the member '{Text.Bounded(member, 40)}', which the agent's input schema does not declare. "
+                + "Omit or declare it, or accept any member with Pydantic's extra=\"allow\" or Zod's looseObject."
+            : null;
+
     public static string? OutputFault(JsonElement schema, JsonElement output) =>
         Describe(JsonShape.Problems(schema, output, "output", allowUnknownMembers: true));
 

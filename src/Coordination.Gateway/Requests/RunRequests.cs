@@ -59,7 +59,7 @@ internal static class RunRequests
     private static JsonElement Checked(RemoteRequest request, JsonElement output)
     {
         var session = request.Context.Session;
-        if (session.Defaults.CheckOutputsInSdks && ChildOutputs.Renaming(output, request.Json.Items("outputSchemas")) is { } notice)
+        if (session.Defaults.CheckOutputsInSdks && SchemaMatch.Renaming(output, request.Json.Items("outputSchemas")) is { } notice)
         {
             session.WarnOrRefuse($"The output of the child run '{Text.Bounded(request.Json.Text("name"), 100)}' may be misread. {notice}");
         }

@@ -18,6 +18,7 @@ internal sealed record ReleaseDefaults(string Release)
             Isolate = true,
             StrictReplay = true,
             StrictChecks = true,
+            CheckInputsInSdks = true,
             CheckOutputsInSdks = true,
             ValidateNestedInput = true,
             HoldLoops = true,
@@ -56,6 +57,9 @@ internal sealed record ReleaseDefaults(string Release)
     public bool StrictReplay { get; private init; }
 
     public bool StrictChecks { get; private init; }
+
+    /// <summary>Whether an agent in Python or TypeScript refuses an input with a member that its type would ignore, as one in C# does.</summary>
+    public bool CheckInputsInSdks { get; private init; }
 
     /// <summary>Whether an agent in Python or TypeScript is refused a child run's output with a member that seems renamed, as one in C# is.</summary>
     public bool CheckOutputsInSdks { get; private init; }

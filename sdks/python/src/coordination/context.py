@@ -2,6 +2,7 @@
 
 from collections.abc import Awaitable, Callable, Collection, Coroutine, Iterable, Iterator, Mapping
 from contextlib import AbstractAsyncContextManager, contextmanager
+from copy import deepcopy
 from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack, overload
@@ -10,8 +11,9 @@ from uuid import UUID
 from . import _effects, _models, _results, _runs, _timeout, _tools, _values
 from ._awaits import must_await
 from ._failures import number_of
-from ._json import Duration, JsonObject, dump, members, milliseconds, reading_schemas, return_type, schema_of
+from ._json import Duration, Json, JsonObject, dump, members, milliseconds, reading_schemas, return_type, schema_of
 from ._recorded import dump_for_reader, load_recorded
+from ._records import keep_unread
 from ._runs import BallotChoice, Option
 from ._scope import AFTER, SCOPE, current_scope
 from ._unrecorded import IS_ALLOWED
@@ -71,6 +73,7 @@ class Context:
         self.fencing_token: int | None = start.get("fencingToken")
         self.traceparent: str | None = start.get("traceparent")
         self._conversation = Conversation(start["conversation"]) if start.get("conversation") else None
+        self._read_records: dict[str, tuple[Json, Json]] = {}
 
     @property
     def is_in_conversation(self) -> bool:
@@ -468,12 +471,20 @@ class Context:
 
     async def record(self, name: str, kind: type[T]) -> T | None:
         """Return the value of a shared record that the step's plan declares."""
-        value = await current_scope().immediate("record", name=name)
-        return None if value is None else load_recorded(value, kind)
+        scope = current_scope()
+        stored = await scope.immediate("record", name=name)
+        value: T | None = None if stored is None else load_recorded(stored, kind)
+        if scope.has_new_defaults:
+            self._read_records[name] = (deepcopy(stored), None if value is None else dump(value, kind))
+        return value
 
     def set_record(self, name: str, value: object) -> None:
-        """Change a shared record. The change is stored with the step's result."""
-        current_scope().notify("set", name=name, value=dump_for_reader(value))
+        """Change a shared record. The change is stored with the step's result.
+
+        Under the defaults 0.6, the record keeps the members that the type of the last `record` call does not declare.
+        """
+        stored, read = self._read_records.get(name, (None, None))
+        current_scope().notify("set", name=name, value=keep_unread(dump_for_reader(value), stored, read))
 
     async def budget_left(self) -> BudgetLeft:
         """Return what the step's budgets have left, and record it."""

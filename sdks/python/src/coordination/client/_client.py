@@ -268,7 +268,7 @@ def _contract(agent: Agent[Any, Any] | Contract[Any, Any] | str) -> Contract[Any
 
 def _name(agent: Agent[Any, Any] | Contract[Any, Any] | str) -> str:
     contract = _contract(agent)
-    return contract.name.rpartition(".v")[0] if contract else str(agent)
+    return (contract.agent_type or contract.name.rpartition(".v")[0]) if contract else str(agent)
 
 
 def _schedule(agent: Agent[Any, Any] | Contract[Any, Any] | str, key: str) -> str:

@@ -2,24 +2,32 @@ using System.Text.Json;
 
 namespace Coordination.Gateway;
 
-/// <summary>Finds a renamed member in a child run's output, as <see cref="MemberMatch"/> does, from the JSON Schemas of the program's type. Pure.</summary>
-internal static class ChildOutputs
+/// <summary>An object whose members differ from those of a program's type. It is a <see cref="MemberMatch"/> that is found by the type's JSON Schema. Pure.</summary>
+/// <param name="Reader">The type's name.</param>
+/// <param name="Lacking">The members of the type that the object does not have.</param>
+/// <param name="Unknown">The members of the object that the type does not declare.</param>
+/// <param name="DropsUnknown">Whether the type declares members and says nothing about others, which Pydantic and Zod then discard.</param>
+internal sealed record SchemaMatch(string Reader, string[] Lacking, string[] Unknown, bool DropsUnknown)
 {
     private const int MaxDepth = 64;
+
+    private static readonly string[] KeywordsOfOtherMembers = ["additionalProperties", "patternProperties", "allOf"];
 
     /// <summary>Returns null if one of the schemas reads the output. A type has several if it accepts a member under several names.</summary>
     public static string? Renaming(JsonElement output, IReadOnlyList<JsonElement> schemas)
     {
-        var notices = schemas.Select(schema => MemberMatch.Renaming([.. Differences(output, schema, schema, depth: 0)])).ToList();
+        var notices = schemas
+            .Select(schema => Differences(output, schema, schema, depth: 0).Select(one => (one.Reader, one.Lacking, one.Unknown)))
+            .Select(objects => MemberMatch.Renaming([.. objects]))
+            .ToList();
         return notices.Contains(null) ? null : notices.FirstOrDefault();
     }
 
-    private static IEnumerable<(string Reader, string[] Lacking, string[] Unknown)> Differences(
-        JsonElement value,
-        JsonElement root,
-        JsonElement declared,
-        int depth
-    )
+    /// <summary>Returns the name of a member that the type would discard, or null.</summary>
+    public static string? Dropped(JsonElement value, JsonElement schema) =>
+        Differences(value, schema, schema, depth: 0).Where(one => one.DropsUnknown).SelectMany(one => one.Unknown).FirstOrDefault();
+
+    private static IEnumerable<SchemaMatch> Differences(JsonElement value, JsonElement root, JsonElement declared, int depth)
     {
         var schema = JsonShape.Resolved(root, declared);
         if (
@@ -59,7 +67,8 @@ internal static class ChildOutputs
 
         string[] lacking = [.. properties.AsMembers().Select(member => member.Name).Where(name => !Has(value, name))];
         string[] unknown = [.. value.AsMembers().Select(member => member.Name).Where(name => !Has(properties, name))];
-        return inner.Prepend((Text.Bounded(schema.At("title").AsString() ?? "The program", 100), lacking, unknown));
+        var drops = properties.GetPropertyCount() > 0 && !Array.Exists(KeywordsOfOtherMembers, keyword => Has(schema, keyword));
+        return inner.Prepend(new(Text.Bounded(schema.At("title").AsString() ?? "The program", 100), lacking, unknown, drops));
     }
 
     private static bool Has(JsonElement value, string name) => value.At(name).ValueKind != JsonValueKind.Undefined;
