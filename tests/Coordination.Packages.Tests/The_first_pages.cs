@@ -29,6 +29,10 @@ public sealed partial class The_first_pages : IAsyncDisposable
         var here = Open("");
         var readme = new PageInHand("README.md");
         var sample = readme.Next("samples/TicketTriage");
+        // The test of that page types these commands.
+        new PageInHand("docs/operating/compose.md")
+            .Next("docker compose up")
+            .ShouldStartWith(readme.Next("docker compose up"));
         await TypeAsync(here, readme.Next("git clone").Replace("URL", Checkout.Root, StringComparison.Ordinal));
         readme.ShouldBeDone();
         var packages = new PageInHand("docs/operating/packages.md");
