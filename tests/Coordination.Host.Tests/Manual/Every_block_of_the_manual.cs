@@ -92,9 +92,10 @@ public sealed partial class Every_block_of_the_manual
             .ShouldBeEmpty();
 
     [Fact]
-    public void Of_an_SDK_in_a_guide_to_coordination_stands_in_a_test()
+    public void Of_an_SDK_stands_in_a_test()
     {
-        string[] pages = ["sagas", "consensus", "child-runs", "mcp-tools", "containment"];
+        // The tests of the tutorials save and run their files.
+        string[] tutorials = ["docs/guides/python.md", "docs/guides/typescript.md"];
         string[] folders = ["sdks/python/tests", "sdks/typescript/tests", "tests/Coordination.Gateway.Tests/programs"];
         var files = folders.SelectMany(folder =>
             Directory.EnumerateFiles(Path.Combine(ManualBlock.Root, folder), "*", SearchOption.AllDirectories)
@@ -102,7 +103,9 @@ public sealed partial class Every_block_of_the_manual
         var tested = Bare(string.Concat(files.Where(file => Path.GetExtension(file) is ".py" or ".ts").Select(File.ReadAllText)));
 
         ManualBlock
-            .All.Where(block => block.Mark is "python" or "ts" && pages.Any(page => block.Page == $"docs/guides/{page}.md"))
+            .All.Concat(ManualBlock.Of("sdks/python/README.md"))
+            .Concat(ManualBlock.Of("sdks/typescript/README.md"))
+            .Where(block => block.Mark is "python" or "ts" && !(tutorials.Contains(block.Page) && block.FileName is not null))
             .Where(block => block.Text.Split("\n\n").Any(part => !tested.Contains(Bare(part), StringComparison.Ordinal)))
             .Select(block => $"{block.Place} is in no test")
             .ShouldBeEmpty();
