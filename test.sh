@@ -23,7 +23,8 @@ These options also check and test both SDKs. Unless COORDINATION_PYTHON and COOR
 micromamba installs the two environments of sdks/python into artifacts/python and artifacts/python-langgraph (600 MB).
 Unless COORDINATION_NODE and COORDINATION_NODE_NEWEST name programs with npm in their folders, it installs Node.js 22 and 26 into
 artifacts/node and artifacts/node-newest (300 MB). Except for --check, it installs Helm and kubectl into artifacts/kubernetes
-unless they are on the PATH.
+unless they are on the PATH. They check the manual's links, and all but --check and --unit build the documentation site and read it
+in Chromium. Of several shards, the last does that.
 
   --check         what to run before a commit, in about five minutes: formatting, an incremental build of every project, the
                   tests of the code's structure and of the manual's pages, and every other quick test that needs no server
@@ -91,7 +92,7 @@ trap 'exit 130' INT
 say() { printf '%s %s\n' "$(date +%T)" "$*"; }
 die() { printf 'test.sh: %s\n' "$*" >&2; exit 2; }
 
-want=auto all=no shard='' project='' only_servers=no requirements=no full=no part='' unsteady=()
+want=auto all=no shard='' project='' only_servers=no requirements=no full=no part='' unsteady=() with_site=no
 short=no
 [ $# -gt 0 ] || short=yes
 while [ $# -gt 0 ]; do
@@ -313,9 +314,10 @@ check_format() {
     step tools dotnet tool restore
     step format dotnet csharpier check .
     step scripts shellcheck pack.sh release.sh bench/run.sh bench/embedded.sh tests/apt-install.sh tests/Coordination.Stored.Maker/make.sh \
-        .github/scripts/*.sh tests/Coordination.Testing.Tests/Workflows/*.sh
+        site/build.sh .github/scripts/*.sh tests/Coordination.Testing.Tests/Workflows/*.sh
     check_python
     check_typescript
+    if is_last_shard; then check_site; fi
 }
 check_python() (
     install_python COORDINATION_PYTHON ''
@@ -357,6 +359,18 @@ check_typescript() (
     step refunds-packages npm ci --no-audit --no-fund
     step refunds-types npm run check
     step refunds-lint npm run lint
+)
+is_last_shard() { [ "${shard%/*}" = "${shard#*/}" ]; }
+check_site() (
+    PATH=$(dirname "$sdk_node"):$PATH
+    export COORDINATION_NODE=$sdk_node COORDINATION_PYTHON=$python
+    step site-links site/build.sh --links
+    step site-types npm --prefix site run check
+    step site-lint npm --prefix site run lint
+    cd sdks/python
+    step site-python-format "$python" -m ruff format --check --no-cache --config pyproject.toml ../../site/api
+    step site-python-lint "$python" -m ruff check --no-cache --config pyproject.toml ../../site/api
+    step site-python-types "$python" -m mypy ../../site/api/python.py
 )
 compile() {
     step restore dotnet restore Coordination.sln --locked-mode -p:AheadOfTime=true
@@ -409,7 +423,17 @@ test_typescript() (
     step typescript-tests npm --prefix sdks/typescript test
 )
 
-test_typescript_and_page() { lint_page; test_page; test_typescript; }
+test_site() (
+    if [ $with_site = no ] || ! is_last_shard; then return 0; fi
+    PATH=$(dirname "$sdk_node"):$PATH
+    export COORDINATION_NODE=$sdk_node COORDINATION_PYTHON=$python
+    step site site/build.sh --no-compile
+    step site-tests npm --prefix site test
+)
+
+# Python's tests take longer than the first three.
+test_javascript() { lint_page; test_page; test_typescript; test_site; }
+test_only_page() { lint_page; test_page; }
 
 # A pipeline keeps both commands in the foreground, so that Ctrl-C ends both.
 side_by_side() { { "$1" >&3 | "$2"; } 3>&1; }
@@ -430,8 +454,8 @@ build() {
     side_by_side install_and_check compile
     # The Release build has installed what the page needs, and checked its types.
     case $shard in
-    '' | 1/*) side_by_side test_python test_typescript_and_page ;;
-    *) side_by_side lint_page test_page ;;
+    '' | 1/*) side_by_side test_python test_javascript ;;
+    *) side_by_side test_site test_only_page ;;
     esac
 }
 
@@ -514,6 +538,7 @@ install_tools_and_test_alerts() { install_tools; test_alerts; }
 
 choose_servers
 servers_of_suites >/dev/null
+if [[ ${#unsteady[@]} = 0 && ($all = yes || -z $part) ]]; then with_site=yes; fi
 build install_tools_and_test_alerts
 # The installation ran in another shell, so this call only sets its variables.
 install_tools >/dev/null
