@@ -1,15 +1,22 @@
 using Coordination.Client;
 using Coordination.Contracts;
+using Coordination.TestHost.Tests.Deployment;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.TestHost.Tests;
 
-public sealed class When_a_deployment_changes_an_undo
+public sealed class When_a_deployment_changes_an_undo : IDisposable
 {
     private static readonly AgentContract<Order, bool> Contract = new("shop");
 
+    private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("undo-");
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    private string Export => Path.Combine(folder.FullName, "export");
+
+    public void Dispose() => folder.Delete(recursive: true);
 
     [Fact]
     public async Task A_removed_undo_stays_owed_until_it_is_restored()
@@ -38,6 +45,57 @@ public sealed class When_a_deployment_changes_an_undo
     }
 
     [Fact]
+    public async Task A_new_definition_leaves_a_step_to_the_old_one_if_it_lacks_an_undo()
+    {
+        var (old, next) = (new Build { Undos = ["pay", "book"] }, new Build { Undos = ["pay"], Definition = "shop-2" });
+        var run = await SubmitAndStopAsync(old);
+
+        await using (var engine = await Engine.StartAsync(folder.FullName, next.AddTo))
+        {
+            await engine.Runs.CancelAsync(run, "ada", cancellationToken: Token);
+            await Engine.UntilAsync(() => engine.AwaitsDefinitionAsync(run), "the undo waits for the old definition");
+        }
+        await using var rolledBack = await Engine.StartAsync(folder.FullName, old.AddTo);
+        await Engine.UntilAsync(
+            async () => await rolledBack.Runs.GetAsync(run, Token) is { IsTerminal: true, StandingActs: [] },
+            "all is undone"
+        );
+
+        next.Undone.ShouldBeEmpty();
+        old.Undone.ShouldBe(["book", "pay"]);
+    }
+
+    [Fact]
+    public async Task A_new_definition_that_has_every_undo_needs_no_old_worker()
+    {
+        var next = new Build { Undos = ["pay", "book"], Definition = "shop-2" };
+        var run = await SubmitAndStopAsync(new Build { Undos = ["pay", "book", "unused"] });
+
+        await using var engine = await Engine.StartAsync(folder.FullName, next.AddTo);
+        await engine.Runs.CancelAsync(run, "ada", cancellationToken: Token);
+        await Engine.UntilAsync(
+            async () => await engine.Runs.GetAsync(run, Token) is { IsTerminal: true, StandingActs: [] },
+            "all is undone"
+        );
+
+        next.Undone.ShouldBe(["book", "pay"]);
+    }
+
+    [Theory]
+    [InlineData("pay book", "shop-1", StepOutcome.CanStart)]
+    [InlineData("pay", "shop-1", StepOutcome.Fails)]
+    [InlineData("pay", "shop-2", StepOutcome.NeedsOldWorker)]
+    public async Task The_deployment_check_finds_a_removed_undo_that_a_step_owes(string undos, string definition, StepOutcome expected)
+    {
+        await SubmitAndStopAsync(new Build { Undos = ["pay", "book", "unused"] });
+
+        var report = await DeploymentCheck.RunAsync(Export, new Build { Undos = undos.Split(' '), Definition = definition }.AddTo, Token);
+
+        report.Steps.Single(step => step.IsCompensation).Outcome.ShouldBe(expected, $"{report}");
+        report.ToString().Contains("lacks the undo of 'book'").ShouldBe(expected != StepOutcome.CanStart);
+    }
+
+    [Fact]
     public async Task A_misspelt_undo_leaves_a_warning_and_a_standing_effect()
     {
         await using var test = await StartAsync(new Build { Undos = ["pya", "book"] });
@@ -51,11 +109,17 @@ public sealed class When_a_deployment_changes_an_undo
     }
 
     private static Task<CoordinationTestHost> StartAsync(Build build) =>
-        CoordinationTestHost.StartAsync(
-            coordination => coordination.Services.AddSingleton(build).AddAgent<Shop>(Contract),
-            new() { Defaults = "0.6" },
-            Token
-        );
+        CoordinationTestHost.StartAsync(coordination => build.AddTo(coordination.Services), new() { Defaults = "0.6" }, Token);
+
+    /// <summary>Leaves a run that has made its effects and waits for a person, in the folder's database and in an export.</summary>
+    private async Task<Guid> SubmitAndStopAsync(Build build)
+    {
+        await using var engine = await Engine.StartAsync(folder.FullName, build.AddTo);
+        var run = (await engine.Runs.SubmitAsync(Contract, new(), cancellationToken: Token)).RunId;
+        await Engine.UntilAsync(async () => await engine.QuestionAsync(run) is "go", "the step asks");
+        await engine.ExportAsync(Export);
+        return run;
+    }
 
     private sealed record Order(int Id = 1);
 
@@ -63,7 +127,12 @@ public sealed class When_a_deployment_changes_an_undo
     {
         public required string[] Undos { get; set; }
 
+        public string Definition { get; init; } = "shop-1";
+
         public List<string> Undone { get; } = [];
+
+        public void AddTo(IServiceCollection services) =>
+            services.AddSingleton(this).AddAgent<Shop>(Contract, agent => agent.Definition = Definition);
     }
 
     private sealed class Shop(Build build) : IAgent<Order, bool>, IUndoingAgent

@@ -118,6 +118,27 @@ def test_a_crash_at_a_chosen_call_repeats_that_call_with_its_key() -> None:
     assert (CALLS[1][1], CALLS[3][1]) == (CALLS[2][1], CALLS[4][1])
 
 
+def test_a_crash_after_a_function_that_raises_loses_that_failure() -> None:
+    def decline(key: str) -> None:
+        CALLS.append(("card", key))
+        raise PermanentFailure("Declined.")
+
+    @agent("card.v1")
+    async def card(order: Trip, ctx: Context) -> None:
+        await ctx.effect("card", "keyed", order, decline)
+
+    with TestHost([card], defaults="0.6") as host:
+        host.crash_at("card")
+        run = host.submit(card, Trip(city="Oslo"))
+
+        (question,) = host.questions(run)
+        host.answer(run, question.id, {"verdict": "did-not-happen"})
+        with pytest.raises(RunFailed, match="threw EffectFailure"):
+            host.run_to_end(run)
+
+    assert CALLS[0] == CALLS[1]
+
+
 def test_a_crash_that_no_call_reaches_fails_the_test() -> None:
     with pytest.raises(TestHostError, match="rooom"), TestHost([flights], defaults="0.6") as host:
         host.crash_at("rooom")
@@ -139,6 +160,25 @@ def test_a_quorum_approves_a_payment_to_a_contract_with_a_name_of_its_own(tmp_pa
             host.run_to_end(host.submit(payer, Claim(cents=1)))
 
     assert [name for name, _ in CALLS] == ["pay"]
+
+
+def test_a_test_answers_a_ballot_whose_voters_have_failed_and_sees_why(tmp_path: Path) -> None:
+    async def misspell(question: VoteQuestion[Claim], ctx: Context) -> Vote:
+        return Vote("Pay")
+
+    policies = tmp_path / "consensus.json"
+    names = ["first", "second", "third"]
+    voters = [voter(name)(misspell) for name in names]
+    policies.write_text(
+        json.dumps({"voters": [{"name": name} for name in names], "policies": [{"name": "claims", "voters": names}]})
+    )
+
+    with TestHost([claims, payer, *voters], defaults="0.6", consensus=policies) as host:
+        run = host.submit(claims, Claim(cents=4_900))
+        host.answer(run, "review", "deny")
+
+        assert host.run_to_end(run) == 0
+        assert "the vote of first, which could not vote (CONTRACT_INVALID)" in host.warnings(run)[0]
 
 
 def test_a_test_sets_limits_and_reads_shown_values_and_warnings() -> None:

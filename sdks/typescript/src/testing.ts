@@ -128,7 +128,7 @@ export class TestHost implements AsyncDisposable {
     return (await this.#ask('questions', { runId: idOf(run) })) as Question[]
   }
 
-  /** Answers an open question by its id. This skips no time. */
+  /** Answers an open question by its id, or a ballot that awaits people by its vote's name. This skips no time. */
   async answer(run: Run, question: string, answer: unknown): Promise<void> {
     await this.#ask('answer', { runId: idOf(run), question, answer })
   }
@@ -157,7 +157,7 @@ export class TestHost implements AsyncDisposable {
     return value === null ? undefined : parse(schema, value, `The value '${name}'`)
   }
 
-  /** Waits until the engine is idle, and returns the warnings of the run's own steps. */
+  /** Waits until the engine is idle, and returns the warnings of the run's own steps, and what its result lacks. */
   async warnings(run: Run): Promise<string[]> {
     return (await this.#ask('warnings', { runId: idOf(run) })) as string[]
   }
@@ -188,6 +188,10 @@ export class TestHost implements AsyncDisposable {
     try {
       await stopping
       hasStopped = true
+    } catch (error) {
+      // A gateway that has answered exits by itself, and a signal would race that.
+      hasStopped = error instanceof TestHostError
+      throw error
     } finally {
       await gateway.close(hasStopped)
     }

@@ -32,6 +32,7 @@ export interface Backend {
   tokensPerMinute?: number
 }
 
+/** An agent or a voter. */
 export type Served = AnyAgent | Voter
 
 export interface WorkerOptions {

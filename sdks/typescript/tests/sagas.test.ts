@@ -79,6 +79,21 @@ test('a quorum approves a payment to a contract with a name of its own', async (
   expect(calls.map(([name]) => name)).toEqual(['pay', 'pay'])
 })
 
+test('a test answers a ballot that awaits people', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'consensus-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  const [consensus, names] = [join(folder, 'consensus.json'), ['first', 'second', 'third']]
+  await writeFile(consensus, JSON.stringify({ voters: names.map(name => ({ name })), policies: [{ name: 'claims', voters: names }] }))
+  const voters = names.map(name => voter(name, {}, () => ({ choice: 'Pay' })))
+  await using host = await TestHost.start([claims, payer, ...voters], { defaults: '0.6', consensus })
+  const run = await host.submit(claims, { cents: 4_900 })
+
+  await host.answer(run, 'review', 'pay')
+  await host.answer(run, 'pay', 'pay')
+
+  expect(await host.runToEnd(run)).toBe(4_900)
+})
+
 test('a test sets limits, and reads shown values and warnings', async () => {
   const sleeper = agent('sleeper.v1', { input: Trip }, async (order, ctx) => {
     ctx.show('left', (await ctx.budgetLeft()).usd)

@@ -25,6 +25,25 @@ internal sealed class RunTreeQueries(IUnitOfWorkFactory units)
         IEnumerable<Guid> From(Guid run) => byParent[run].SelectMany(From).Prepend(run);
     }
 
+    /// <summary>Returns the child runs in which the votes of a run's agents have their ballots. A team sees no names of child runs, and gets none.</summary>
+    public async Task<IReadOnlyList<Guid>> VotesAsync(Guid runId, CancellationToken cancellationToken)
+    {
+        if (units.Dialect.TeamLogin is not null)
+        {
+            return [];
+        }
+
+        return await units.QueryAsync(
+            $"""
+            SELECT c.run_id FROM coordination.coord_v1_children c
+            WHERE c.parent_run_id = {runId} AND c.name = {VotePlan.StepId}
+              AND EXISTS (SELECT 1 FROM coordination.coord_v1_steps s WHERE s.run_id = c.run_id AND s.step_id = {VotePlan.StepId})
+            """,
+            row => row.Id("run_id"),
+            cancellationToken
+        );
+    }
+
     /// <summary>Returns the root of each run, or nothing if this login cannot read the trees.</summary>
     public async Task<IReadOnlyDictionary<Guid, Guid>> RootsAsync(Guid[] runIds, CancellationToken cancellationToken)
     {

@@ -28,6 +28,9 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
 
     public override IEnumerable<string> McpServers => agent.Texts("mcp");
 
+    public override IReadOnlyCollection<string> UndosOf(IServiceProvider services) =>
+        [.. agent.Value("undo").AsMembers().Select(undo => undo.Name)];
+
     public override ContractSchemas? Schemas { get; } =
         (agent.Member("inputSchema") ?? agent.Member("outputSchema")) is null
             ? null

@@ -31,12 +31,9 @@ internal static class BallotViews
             {
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var most = invocation.Arguments.GetValue(limit);
-                var ballots = await admin.Ballots.ListAsync(
-                    invocation.Arguments.GetValue(status),
-                    await IdKind.Run.FindOrNullAsync(admin, invocation.Arguments.GetValue(run), cancellationToken),
-                    most,
-                    cancellationToken
-                );
+                var runId = await IdKind.Run.FindOrNullAsync(admin, invocation.Arguments.GetValue(run), cancellationToken);
+                var ballots = await admin.Ballots.ListAsync(invocation.Arguments.GetValue(status), runId, most, cancellationToken);
+                var votes = runId is { } voting ? await new RunTreeQueries(admin.Units).VotesAsync(voting, cancellationToken) : [];
                 invocation.Output.Show(
                     ballots,
                     _ =>
@@ -56,6 +53,10 @@ internal static class BallotViews
                             );
                         }
                         invocation.Output.Table(table, ballots.Count, most, "ballot");
+                        foreach (var vote in votes.Take(most))
+                            invocation.Output.Line(
+                                $"A vote of this run has its ballot in a child run: {PrintedCommand.Of("ballots list").Option("run", vote)}"
+                            );
                     }
                 );
                 return ExitCode.Ok;

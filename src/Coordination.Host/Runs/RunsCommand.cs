@@ -78,7 +78,12 @@ internal static class RunsCommand
         }
         return new RunDetails(run, steps, withHistory ? await views.HistoryAsync(runId, after: 0, cancellationToken) : null)
         {
-            BallotsForPeople = RunStatus.IsTerminal(run.Status) ? [] : await views.BallotsForPeopleAsync([runId], cancellationToken),
+            BallotsForPeople = RunStatus.IsTerminal(run.Status)
+                ? []
+                : await views.BallotsForPeopleAsync(
+                    [runId, .. await new RunTreeQueries(admin.Units).VotesAsync(runId, cancellationToken)],
+                    cancellationToken
+                ),
         };
     }
 
@@ -317,16 +322,13 @@ internal static class RunsCommand
             async (invocation, cancellationToken) =>
             {
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
-                var runId = (
-                    await DetailsAsync(
-                        admin,
-                        await IdKind.Run.FindAsync(admin, invocation.Arguments.GetValue(id)!, cancellationToken),
-                        withHistory: false,
-                        cancellationToken
-                    )
-                )
-                    .Run
-                    .RunId;
+                var details = await DetailsAsync(
+                    admin,
+                    await IdKind.Run.FindAsync(admin, invocation.Arguments.GetValue(id)!, cancellationToken),
+                    withHistory: false,
+                    cancellationToken
+                );
+                var runId = details.Run.RunId;
                 await admin.ActAsync(
                     new OperationRequest
                     {
@@ -347,6 +349,14 @@ internal static class RunsCommand
                                 : $"Compensation requested. `{PrintedCommand.Of("runs show", runId).Flag("history")}` shows its progress."
                         )
                 );
+                foreach (
+                    var step in details.Steps.Where(step =>
+                        step.Status == "compensation-wait" && invocation.Arguments.GetValue(byHand) is null
+                    )
+                )
+                    invocation.Output.Note(
+                        $"The reversal of step {step.StepId} is still retried by itself, and this request does not bring its next retry forward."
+                    );
                 return ExitCode.Ok;
             }
         );

@@ -36,9 +36,11 @@ internal sealed class ScriptedCrashes(IServiceProvider services) : ICallIntercep
     public async Task<JsonElement> CallAsync(string tool, AgentContext context, Func<Task<JsonElement>> call)
     {
         await CrashIfChosenAsync((tool, IsAfter: false), context);
-        var result = await call();
+        var calling = call();
+        // A failure is an outcome too, which the crash keeps from being recorded.
+        await ((Task)calling).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         await CrashIfChosenAsync((tool, IsAfter: true), context);
-        return result;
+        return await calling;
     }
 
     private async Task CrashIfChosenAsync((string Tool, bool IsAfter) point, AgentContext context)

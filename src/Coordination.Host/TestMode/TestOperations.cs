@@ -8,6 +8,15 @@ namespace Coordination.Host.TestMode;
 /// <summary>What a program's test can do with its host.</summary>
 internal sealed class TestOperations(ProgramConnection program, ReleaseDefaults defaults) : IAsyncDisposable
 {
+    private static readonly (string InCSharp, string InSdk)[] SdkNames =
+    [
+        (nameof(CoordinationTestHost.AdvanceAsync), "host.advance"),
+        ($"{nameof(TestHostOptions)}.{nameof(TestHostOptions.Timeout)}", "the test host's timeout"),
+        ($"threw {typeof(RunFailure).FullName}", "threw ChildRunFailure"),
+        ($"threw {typeof(PermanentFailure).Namespace}.", "threw "),
+        ($"threw {typeof(ProgramException).FullName}: ", "threw "),
+    ];
+
     private readonly ScriptedModels models = new();
     private CoordinationTestHost? started;
 
@@ -45,7 +54,12 @@ internal sealed class TestOperations(ProgramConnection program, ReleaseDefaults 
                 var journal = await Host
                     .Services.GetRequiredService<JournalReader>()
                     .OfRunAsync(RunOf(message), -1, int.MaxValue, cancellationToken);
-                return journal.Where(record => record.Tool == JournalKind.WarningTool).Select(record => record.Detail).Distinct();
+                var missing = (await Host.Runs.GetAsync(RunOf(message), cancellationToken))?.Missing ?? [];
+                return journal
+                    .Where(record => record.Tool == JournalKind.WarningTool)
+                    .Select(record => record.Detail)
+                    .Concat(missing)
+                    .Distinct();
             case "modelRequests":
                 await SettleAsync(cancellationToken);
                 return models.RequestsOf(message.Text("backend"));
@@ -60,13 +74,9 @@ internal sealed class TestOperations(ProgramConnection program, ReleaseDefaults 
     {
         var thrown = error is RunFailure failure ? await Host.ErrorsOfAsync(failure.Run, cancellationToken) : [];
         var message = error is ArgumentException invalid ? Text.Cause(invalid) : error.Message;
-        string?[] parts =
-        [
-            message.Replace(nameof(Host.AdvanceAsync), "host.advance", StringComparison.Ordinal),
-            .. thrown,
-            models.Shortage,
-        ];
-        return string.Join('\n', parts.SelectMany(part => part?.Split('\n') ?? []).Where(line => !IsOwnFrame(line)));
+        string?[] parts = [message, .. thrown, models.Shortage];
+        var text = string.Join('\n', parts.SelectMany(part => part?.Split('\n') ?? []).Where(line => !IsOwnFrame(line)));
+        return SdkNames.Aggregate(text, (renamed, name) => renamed.Replace(name.InCSharp, name.InSdk, StringComparison.Ordinal));
     }
 
     public async ValueTask DisposeAsync()

@@ -82,7 +82,10 @@ internal sealed class WiringCheck(Func<string, IEnumerable<KnownSchema>> schemas
         from use in ((string Member, string? Policy)[])
             [("decision.policy", step.Decision?.Policy), ("agreement.policy", step.Agreement?.Policy)]
         where use.Policy is not null && policies?.Contains(use.Policy, StringComparer.Ordinal) is false
-        select (use.Member, $"AddConsensus has no policy '{use.Policy}'{Nearest.Hint(use.Policy!, policies!)}{KnownPolicies(step)}");
+        select (
+            use.Member,
+            $"the host has no policy '{use.Policy}' in its consensus file or in AddConsensus{Nearest.Hint(use.Policy!, policies!)}{KnownPolicies(step)}"
+        );
 
     private string KnownPolicies(PlanStep step) =>
         step.Contract == VotePlan.Contract && policies is { Count: > 0 } ? $"; known policies: {string.Join(", ", policies.Take(20))}" : "";

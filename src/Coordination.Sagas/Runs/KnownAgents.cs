@@ -42,7 +42,8 @@ internal sealed class KnownAgents(IReadOnlyList<AnnouncedAgent> announced, IRead
                 {
                     Code = ReasonCode.AdmissionDenied,
                     Path = $"plan.steps[{i}].compensation.agentType",
-                    Message = $"agent '{type}' cannot compensate: its class must implement ICompensatingAgent",
+                    Message =
+                        $"agent '{type}' cannot compensate: it declares no undo and no compensation (in C#, IUndoingAgent or ICompensatingAgent)",
                 };
             }
         }

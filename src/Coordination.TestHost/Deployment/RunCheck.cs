@@ -146,9 +146,14 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
 
     private async Task<Prediction> CleanUpAsync(StepRecording step, CompensationRecording cleanUp, CancellationToken cancellationToken)
     {
-        if (predictor.VersionsFor(step.AgentType, cleanUp.Contract, compensates: true) is not [_, ..] versions)
+        if (predictor.VersionsFor(step.AgentType, cleanUp.Contract, compensates: true) is not [var first, ..] versions)
         {
             return predictor.Lacking(step.AgentType, "step's clean-up (ICleanUpAgent)");
+        }
+
+        if (await predictor.RemovedUndoAsync(first, run, step) is { } removed)
+        {
+            return removed;
         }
 
         return cleanUp.Execution is { Journal.Count: > 0 } execution
@@ -166,6 +171,11 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
         if (!first.Adapter.Compensates)
         {
             return new(StepOutcome.Fails, $"{first.Class.Name} does not implement ICompensatingAgent.");
+        }
+
+        if (await predictor.RemovedUndoAsync(first, run, step) is { } removed)
+        {
+            return removed;
         }
 
         var output = step.Output is null ? (JsonElement?)null : JsonElement.Parse(step.Output);

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using System.Text.Json;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 
@@ -39,10 +40,10 @@ public sealed partial class CoordinationTestHost
         );
     }
 
-    /// <summary>Waits until the engine is idle, answers an open question of the run or one of its descendants, and waits again. It skips no wait of a step.</summary>
+    /// <summary>Waits until the engine is idle, answers an open question or a ballot of the run or one of its descendants, and waits again. It skips no wait of a step.</summary>
     /// <param name="runId">The run, usually the root of its tree.</param>
-    /// <param name="questionId">The id that the agent gave the question.</param>
-    /// <param name="answer">Serialized by the agents' JSON rules.</param>
+    /// <param name="questionId">The id that the agent gave the question. For a ballot that awaits people, the name of its vote, child run or step.</param>
+    /// <param name="answer">Serialized by the agents' JSON rules. For a ballot, one of its options.</param>
     /// <param name="cancellationToken">Stops waiting.</param>
     /// <exception cref="InvalidOperationException">No such question is open, or several are. The message says what the run waits for.</exception>
     /// <exception cref="ArgumentException">The answer does not fit the question.</exception>
@@ -56,10 +57,12 @@ public sealed partial class CoordinationTestHost
                 var idle = await SettleSubmissionsAsync(token);
                 var run = await FindAsync(runId, token);
 
-                // An id that a step asks again gets a number.
-                var open = (await Runs.GetTreeQuestionsAsync(runId, token))
-                    .Where(one => one.QuestionId == questionId || one.QuestionId.StartsWith($"{questionId}#", StringComparison.Ordinal))
-                    .ToList();
+                var open = (await Runs.GetTreeQuestionsAsync(runId, token)).Where(one => HasName(one.QuestionId, questionId)).ToList();
+                if (open is [] && await TryAnswerBallotAsync(runId, questionId, answer, idle, token))
+                {
+                    return await SettleAsync(token);
+                }
+
                 if (open is not [var question])
                 {
                     var headline =
@@ -153,6 +156,35 @@ public sealed partial class CoordinationTestHost
             },
             cancellationToken
         );
+
+    /// <summary>A name that a step uses again gets a number.</summary>
+    private static bool HasName(string? id, string name) => id == name || id?.StartsWith($"{name}#", StringComparison.Ordinal) is true;
+
+    /// <summary>Returns false unless exactly one ballot of this name awaits people in the run's tree.</summary>
+    private async Task<bool> TryAnswerBallotAsync(
+        Guid runId,
+        string name,
+        object answer,
+        IdleState idle,
+        CancellationToken cancellationToken
+    )
+    {
+        var named = idle.Steps.Where(step => HasName(step.Call ?? step.StepId, name)).Select(step => step.BallotId).ToList();
+        if (!named.Exists(ballot => ballot is not null))
+        {
+            return false;
+        }
+
+        var inbox = Services.GetRequiredService<PeopleInbox>();
+        if ((await inbox.BallotsOfAsync(runId, cancellationToken)).FindAll(one => named.Contains(one.Ballot!.BallotId)) is not [var item])
+        {
+            return false;
+        }
+
+        var option = answer is JsonElement { ValueKind: JsonValueKind.String } json ? json.GetString() : answer;
+        await inbox.AnswerAsync(item, option, Answerer, cancellationToken);
+        return true;
+    }
 
     /// <summary>Also skips the seconds until a submission that names an unknown agent is rejected.</summary>
     private async Task<IdleState> SettleSubmissionsAsync(CancellationToken cancellationToken)

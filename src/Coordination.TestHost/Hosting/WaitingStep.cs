@@ -27,6 +27,9 @@ internal sealed record WaitingStep(Guid RunId, string RunName, string StepId, st
 
     public Guid? BallotId { get; init; }
 
+    /// <summary>The name under which a step has called its run, which is also the name of a vote.</summary>
+    public string? Call { get; init; }
+
     public static Task<IReadOnlyList<WaitingStep>> ReadAsync(IUnitOfWorkFactory units, CancellationToken cancellationToken) =>
         units.QueryAsync(
             $"""
@@ -42,6 +45,7 @@ internal sealed record WaitingStep(Guid RunId, string RunName, string StepId, st
                    (SELECT max(at) FROM (
                         SELECT sent_at AS at FROM run_message m WHERE m.run_id = r.run_id
                         UNION ALL SELECT ended_at FROM coord_v1_children c WHERE c.parent_run_id = r.run_id)) AS last_arrival,
+                   (SELECT call FROM coord_v1_children c WHERE c.run_id = r.run_id) AS call,
                    s.value ->> 'questionId' AS question_id,
                    CAST(unixepoch(s.value ->> 'waitEndsAt', 'subsec') * 1000000 AS INTEGER) AS ends_at, s.value ->> 'ballotId' AS ballot_id
             FROM whole_run r CROSS JOIN json_each(r.steps) AS s
@@ -57,6 +61,7 @@ internal sealed record WaitingStep(Guid RunId, string RunName, string StepId, st
                 QuestionId = row.TextOrNull("question_id"),
                 QuestionEndsAt = row.TimeOrNull("ends_at"),
                 BallotId = row.IdOrNull("ballot_id"),
+                Call = row.TextOrNull("call"),
             },
             cancellationToken
         );

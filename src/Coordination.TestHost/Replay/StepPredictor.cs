@@ -39,6 +39,36 @@ internal sealed class StepPredictor(IServiceProvider services)
         : agents[name].Any(version => version.Votes) ? new(StepOutcome.CanStart)
         : new(StepOutcome.Fails, $"{agents[name].First().Class.Name} does not implement IVoter.");
 
+    /// <summary>The prediction for a step that owes an undo which this version lacks; null if it has them all.</summary>
+    public async Task<Prediction?> RemovedUndoAsync(AgentRegistration agent, RunRecording run, StepRecording step)
+    {
+        if (!agent.Adapter.Undoes)
+        {
+            return null;
+        }
+
+        await using var scope = services.CreateAsyncScope();
+        IReadOnlyCollection<string> undos;
+        try
+        {
+            undos = agent.Adapter.UndosOf(scope.ServiceProvider);
+        }
+        catch (Exception error)
+        {
+            // The agent's constructor and its list of undos may throw anything.
+            return new(MissingDependency(error) is null ? StepOutcome.Fails : StepOutcome.NotChecked, error.Message);
+        }
+
+        var records = step.Journal.Select(line => line.ToRecord(run.RunId, step.Id, line.Definition ?? agent.Definition)).ToList();
+        var isOwnStep = records.TrueForAll(record => agent.Definitions.Contains(record.Definition, StringComparer.Ordinal));
+        return DeclaredUndos.Removed(records, undos) is { } tool
+            ? new(
+                isOwnStep ? StepOutcome.Fails : StepOutcome.NeedsOldWorker,
+                $"This build lacks the undo of '{tool}', which the step owes."
+            )
+            : null;
+    }
+
     /// <summary>Replays a step that has started. The output of a completed step is compared too.</summary>
     /// <param name="run">The step's run.</param>
     /// <param name="step">The step, or the execution of a compensation.</param>

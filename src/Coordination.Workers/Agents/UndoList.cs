@@ -49,6 +49,8 @@ public sealed class UndoList
         return undo;
     }
 
+    internal IReadOnlyCollection<string> Tools => entries.Keys;
+
     /// <summary>Records the declarations in the journal of the step that is about to execute.</summary>
     internal void NoteIn(AgentContext context) =>
         context.SessionIfAny?.NoteUndos(entries.Select(entry => KeyValuePair.Create(entry.Key, entry.Value.Class)));

@@ -14,7 +14,7 @@ internal sealed partial class EffectSession
     /// </summary>
     public void NoteUndos(IEnumerable<KeyValuePair<string, EffectClass>> declared)
     {
-        var known = UndosIn(Resumed);
+        var known = DeclaredUndos.In(Resumed);
         foreach (var (tool, effectClass) in declared.Where(undo => !known.ContainsKey(undo.Key)))
         {
             journal.AddLater(journal.Decision(JournalKind.UndoesTool, $"{effectClass} {tool}"));
@@ -22,20 +22,24 @@ internal sealed partial class EffectSession
     }
 
     /// <summary>Returns the class of each undo that the agent declared while it executed this session's step.</summary>
-    public async Task<Dictionary<string, EffectClass>> UndosOfStepAsync() => UndosIn(await settings.LoadStepJournal!(settings.Stop));
+    public async Task<Dictionary<string, EffectClass>> UndosOfStepAsync() =>
+        DeclaredUndos.In(await settings.LoadStepJournal!(settings.Stop));
 
-    private static Dictionary<string, EffectClass> UndosIn(IEnumerable<JournalRecord> records)
+    /// <summary>Leaves the undoing of a step to a worker of the step's own definition, if this one lacks an undo that the step owes.</summary>
+    /// <remarks>Once the undoing has a journal, only the definition that wrote it can continue, so this check comes before its first record.</remarks>
+    /// <exception cref="SuspendSignal">The undoing needs that worker.</exception>
+    public async Task RequireUndosOfStepAsync(IReadOnlyCollection<string> undosOfBuild)
     {
-        Dictionary<string, EffectClass> undos = new(StringComparer.Ordinal);
-        foreach (var record in records.Where(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.UndoesTool }))
+        if (Resumed.Count > 0)
         {
-            if (record.Detail?.Split(' ', 2) is [var name, var tool] && Enum.TryParse<EffectClass>(name, out var effectClass))
-            {
-                undos[tool] = effectClass;
-            }
+            return;
         }
 
-        return undos;
+        var records = await settings.LoadStepJournal!(settings.Stop);
+        if (DeclaredUndos.Removed(records, undosOfBuild) is not null)
+        {
+            ledger.RequireDefinitionsOf(records);
+        }
     }
 
     /// <summary>Reads the effects of this session's step as they are now, with what operators have resolved.</summary>

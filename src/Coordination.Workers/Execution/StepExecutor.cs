@@ -118,6 +118,11 @@ internal sealed class StepExecutor(
 
             await using var scope = services.CreateAsyncScope();
             context.Services = scope.ServiceProvider;
+            if (effects is not null && command is CompensateCommand && agent.Adapter.Undoes)
+            {
+                await effects.RequireUndosOfStepAsync(agent.Adapter.UndosOf(scope.ServiceProvider));
+            }
+
             var reply = await AgentInvocation.RunAsync(agent, command, context, effects, scope.ServiceProvider, stop);
             // The agent may have caught the failure of a disposed service.
             return services.IsDisposed() ? new AttemptOutcome.Fenced() : new AttemptOutcome.Reply(reply);

@@ -49,6 +49,9 @@ internal abstract class AgentAdapter
         CancellationToken cancellationToken
     ) => throw new NotSupportedException();
 
+    /// <summary>Returns the names of the effects that the agent can undo. Only an adapter that <see cref="Undoes"/> is asked.</summary>
+    public virtual IReadOnlyCollection<string> UndosOf(IServiceProvider services) => throw new NotSupportedException();
+
     public virtual Task<VoteAnswer> VoteAsync(
         IServiceProvider services,
         Type voter,
@@ -229,6 +232,8 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
                 context,
                 cancellationToken
             );
+
+    public override IReadOnlyCollection<string> UndosOf(IServiceProvider services) => UndoList.Of((IUndoingAgent)Resolve(services)).Tools;
 
     public override void Read(JsonElement input, bool validatesNested, JsonElement? output = null)
     {

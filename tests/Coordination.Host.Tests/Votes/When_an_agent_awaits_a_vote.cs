@@ -71,6 +71,19 @@ public sealed class When_an_agent_awaits_a_vote(When_an_agent_awaits_a_vote.Insu
     }
 
     [Fact]
+    public async Task The_commands_lead_from_its_run_to_the_ballot()
+    {
+        var (run, ballot) = await EscalatedAsync();
+
+        var shown = await Typed.RunAsync("runs", "show", $"{run}", "--database", site.Database);
+        var listed = await Typed.RunAsync("ballots", "list", "--run", $"{run}", "--database", site.Database);
+
+        shown.All.ShouldMatch($"to decide .*{ballot.BallotId}");
+        listed.All.ShouldMatch($"ballots list --run.{ballot.RunId}");
+        await site.Runs.CancelAsync(run, "ada", cancellationToken: Cancel);
+    }
+
+    [Fact]
     public async Task The_vote_has_the_deadline_of_its_run_and_is_cancelled_with_it()
     {
         var (run, ballot) = await EscalatedAsync();

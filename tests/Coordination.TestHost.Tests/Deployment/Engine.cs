@@ -1,3 +1,4 @@
+using Coordination.Persistence;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -32,6 +33,16 @@ internal sealed class Engine(IHost host) : IAsyncDisposable
 
     public async Task<string?> QuestionAsync(Guid run) =>
         await Runs.GetQuestionsAsync(run, Cancel) is [var open, ..] ? open.QuestionId : null;
+
+    public async Task<bool> AwaitsDefinitionAsync(Guid run) =>
+        await host
+            .Services.GetRequiredService<IUnitOfWorkFactory>()
+            .QueryAsync(
+                $"SELECT run_id FROM coordination.step_claim WHERE run_id = {run} AND needs_definition IS NOT NULL",
+                row => row.Id("run_id"),
+                Cancel
+            )
+            is [_];
 
     public Task ExportAsync(string folder, string? agentType = null) =>
         Replays.Exporter.ExportUnfinishedAsync(folder, agentType, Monitor.Viewer.AtCommandLine("test"), Cancel);

@@ -6,6 +6,7 @@ Declare agents with `agent`, and execute them with `serve`. The module `coordina
 from ._runs import BallotChoice
 from ._serve import serve
 from ._version import __version__
+from ._worker import Served
 from .agents import Agent, AgentOptions, agent
 from .ambient import current_context, model, tool
 from .backends import Backend
@@ -62,6 +63,7 @@ __all__ = [
     "Probe",
     "Retry",
     "RunSettings",
+    "Served",
     "TransientFailure",
     "Veto",
     "Vote",

@@ -20,6 +20,7 @@ from .errors import GatewayError
 from .voting import Voter
 
 Served: TypeAlias = Agent[Any, Any] | Voter[Any]
+"""An agent or a voter. Annotate a list that has both as `list[Served]`."""
 
 PROTOCOL = 2
 

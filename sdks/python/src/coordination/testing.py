@@ -165,6 +165,10 @@ class TestHost:
             if error is None:
                 self._ask("stop")
                 has_stopped = True
+        except TestHostError:
+            # A gateway that has answered exits by itself, and a signal would race that.
+            has_stopped = True
+            raise
         finally:
             self._close(has_stopped=has_stopped)
 
@@ -203,7 +207,7 @@ class TestHost:
         return [Question(**question) for question in self._ask("questions", runId=run.id)]
 
     def answer(self, run: Run[Any], question: str, answer: object) -> None:
-        """Answer an open question by its id. This skips no time."""
+        """Answer an open question by its id, or a ballot that awaits people by its vote's name. This skips no time."""
         self._ask("answer", runId=run.id, question=question, answer=dump_for_reader(answer))
 
     def send(self, run: Run[Any], name: str, payload: object = None) -> None:
@@ -229,7 +233,7 @@ class TestHost:
         return value
 
     def warnings(self, run: Run[Any]) -> list[str]:
-        """Wait until the engine is idle, and return the warnings of the run's own steps."""
+        """Wait until the engine is idle, and return the warnings of the run's own steps, and what its result lacks."""
         return list(self._ask("warnings", runId=run.id))
 
     def run_to_end(self, run: Run[Out]) -> Out:

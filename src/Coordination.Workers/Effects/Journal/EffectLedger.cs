@@ -46,7 +46,8 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
         BegunAt = journal.Now;
         if (records.Count > 0)
         {
-            journal.Defaults = DefaultsOf(records);
+            RequireDefinitionsOf(records);
+            journal.Defaults = ReleaseDefaults.Find(StepDefaults.ReleaseOf(DefinitionsOf(records))!) ?? ReleaseDefaults.Original;
         }
 
         lock (gate)
@@ -82,19 +83,22 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
         }
     }
 
-    /// <summary>Returns the defaults of a step that has begun, provided that this worker can continue it.</summary>
-    private ReleaseDefaults DefaultsOf(IReadOnlyList<JournalRecord> records)
+    /// <exception cref="SuspendSignal">This worker cannot continue a definition that has written one of the records.</exception>
+    public void RequireDefinitionsOf(IReadOnlyList<JournalRecord> records)
     {
-        var written = records.Select(record => record.Definition ?? "").Distinct(StringComparer.Ordinal).ToList();
         var known = StepDefaults.Spellings([settings.Definition, .. settings.ContinuesFrom], settings.KnownDefaults).ToList();
-        return written.Find(definition => !CanContinue(definition)) is { } other
-            ? throw new SuspendSignal(new Wait.CompatibleWorker(null, HistoryWriter.WithoutSuffix(other)))
-            : ReleaseDefaults.Find(StepDefaults.ReleaseOf(written)!) ?? ReleaseDefaults.Original;
+        if (DefinitionsOf(records).FirstOrDefault(definition => !CanContinue(definition)) is { } other)
+        {
+            throw new SuspendSignal(new Wait.CompatibleWorker(null, HistoryWriter.WithoutSuffix(other)));
+        }
 
         bool CanContinue(string definition) =>
             known.Contains(definition)
             || (HistoryWriter.WithoutSuffix(definition) is var plain && plain != definition && CanContinue(plain));
     }
+
+    private static IEnumerable<string> DefinitionsOf(IEnumerable<JournalRecord> records) =>
+        records.Select(record => record.Definition ?? "").Distinct(StringComparer.Ordinal);
 
     /// <summary>The effects that fit a condition, in the order of their first calls.</summary>
     public IReadOnlyList<EffectState> Where(Func<EffectState, bool> condition)

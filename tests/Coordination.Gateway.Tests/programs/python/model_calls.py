@@ -13,6 +13,7 @@ from coordination import Context, EffectFailure, Model, agent, serve
 class Call(Model):
     route: str
     streams: bool
+    uses_ai_sdk: bool
     backend: str
     model: str
     url: str | None
