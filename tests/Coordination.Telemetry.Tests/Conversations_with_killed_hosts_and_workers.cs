@@ -36,9 +36,10 @@ public sealed class Conversations_with_killed_hosts_and_workers : IDisposable
         {
             await sending[^1];
             await Eventually.Until(() => workers.Any(worker => worker.HasPrinted("hanging")), MaxWait, "a turn to hang", Token);
+            // The workers die first, so that they leave enough of the next round for one of their replacements to hang.
+            Array.ForEach(workers, worker => worker.Kill());
             sending.Add(SendAsync(round));
             hosts[round - 1].Kill();
-            Array.ForEach(workers, worker => worker.Kill());
             var replacement = StartHostAsync();
             workers = await StartWorkersAsync(hangAt: round < Rounds - 1 ? 25 : 0);
             await replacement;

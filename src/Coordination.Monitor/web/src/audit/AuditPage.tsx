@@ -4,6 +4,7 @@ import type { AuditPage as Audit, AuditKindList } from '../api/types'
 import { Button } from '../ui/Button'
 import control from '../ui/control.module.css'
 import { Page } from '../ui/Page'
+import { revealedText } from '../ui/revealed'
 import { useParams } from '../ui/urlState'
 import { Empty, More, View } from '../ui/View'
 import { AuditTable } from './AuditTable'
@@ -37,7 +38,7 @@ export const AuditPage = (_: { params: Record<string, string | undefined> }) => 
             <option value="">All actions</option>
             {declared.map(key => (
               <option key={key} value={key}>
-                {key}
+                {revealedText(key)}
               </option>
             ))}
           </select>

@@ -2,6 +2,7 @@ import { useId } from 'react'
 import type { OpenDecision } from '../api/types'
 import { Button } from '../ui/Button'
 import control from '../ui/control.module.css'
+import { revealedText } from '../ui/revealed'
 
 interface Props {
   assignee: string
@@ -36,7 +37,9 @@ export const AssigneeFilter = ({ assignee, rows, choose }: Props) => {
       />
       <datalist id={id}>
         {names.map(name => (
-          <option key={name}>{name}</option>
+          <option key={name} value={name}>
+            {revealedText(name)}
+          </option>
         ))}
       </datalist>
       <Button type="submit" onClick={() => {}}>

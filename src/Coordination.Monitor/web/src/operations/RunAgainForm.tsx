@@ -3,6 +3,7 @@ import { hasRole, still, useApi, useMe } from '../api/queries'
 import type { OperationParameters, RunDetail, StepContents } from '../api/types'
 import { Button } from '../ui/Button'
 import control from '../ui/control.module.css'
+import { revealedText } from '../ui/revealed'
 import { ErrorPanel, Loading } from '../ui/View'
 import { namedSteps, needsStep, parseOutput } from './rerun'
 
@@ -70,7 +71,7 @@ const FromStep = ({ run, value, change }: Props & { run: RunDetail }) => {
           <option value="">{needsStep(run) ? 'Choose a step' : 'The beginning (no step is reused)'}</option>
           {steps.map(step => (
             <option key={step.stepId} value={step.stepId}>
-              {step.stepId === run.run.failedStep ? `${step.stepId} (failed)` : step.stepId}
+              {revealedText(step.stepId === run.run.failedStep ? `${step.stepId} (failed)` : step.stepId)}
             </option>
           ))}
         </select>
@@ -95,7 +96,9 @@ const FromStep = ({ run, value, change }: Props & { run: RunDetail }) => {
           >
             <option value="">Choose a step</option>
             {correctable.map(step => (
-              <option key={step.stepId}>{step.stepId}</option>
+              <option key={step.stepId} value={step.stepId}>
+                {revealedText(step.stepId)}
+              </option>
             ))}
           </select>
         </label>
