@@ -134,7 +134,12 @@ public sealed class When_messages_are_sent_to_the_run_of_a_team(TeamInstallation
         await Eventually.Until(
             async () =>
             {
-                if (await channel.BasicGetAsync(queue, autoAck: true, Cancel) is { } got && JsonElement.Parse(got.Body.Span) is var body)
+                // The exchange also carries the late refusals of other tests.
+                if (
+                    await channel.BasicGetAsync(queue, autoAck: true, Cancel) is { } got
+                    && JsonElement.Parse(got.Body.Span) is var body
+                    && new[] { run, never }.Contains(body.GetProperty("runId").GetGuid())
+                )
                     refused.Add($"{body.GetProperty("id")} {body.GetProperty("cause")}");
                 return refused.Count(one => !one.StartsWith("foreign", StringComparison.Ordinal)) == 4;
             },

@@ -57,6 +57,9 @@ internal sealed partial class ScopeScheduler
     /// <summary>Whether the code has been given an end that the history lacks, so that nothing which it does afterwards may be recorded.</summary>
     private bool IsUnwinding => IsSuspended || Stop.IsCancellationRequested || isClosed;
 
+    /// <summary>Whether this is the given scope, or a function that it has called directly or indirectly.</summary>
+    public bool IsWithin(ScopeScheduler outer) => this == outer || Caller?.Scope.IsWithin(outer) == true;
+
     /// <summary>Makes a request that needs no completion. The caller holds the lock.</summary>
     /// <param name="flow">The calling flow.</param>
     /// <param name="request">The request.</param>

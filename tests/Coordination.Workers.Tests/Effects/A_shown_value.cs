@@ -91,6 +91,51 @@ public sealed class A_shown_value
     }
 
     [Fact]
+    public async Task Of_a_function_is_stored_with_its_result_while_a_parallel_function_still_replays()
+    {
+        var context = new TestAgentContext(journal);
+        await Should.ThrowAsync<InputRequiredException>(CallAsync(context, "check", () => AskAsync(context)));
+
+        var next = await context.NextAttemptAsync();
+        var (hasBegun, mayReplay) = (new TaskCompletionSource(), new TaskCompletionSource());
+        var check = CallAsync(
+            next,
+            "check",
+            async () =>
+            {
+                hasBegun.SetResult();
+                await mayReplay.Task;
+                await AskAsync(next);
+            }
+        );
+        await CallAsync(
+            next,
+            "upload",
+            async () =>
+            {
+                await hasBegun.Task;
+                next.Show("percent", 100);
+            }
+        );
+
+        // A crash at this point would leave the result, and no replay would enter the function again.
+        (await journal.LoadAsync(Token))
+            .Select(ShownState.NameIn)
+            .ShouldContain("percent");
+        mayReplay.SetResult();
+        await Should.ThrowAsync<InputRequiredException>(check);
+
+        static Task CallAsync(AgentContext context, string name, Func<Task> function) =>
+            context.Effect(name, EffectClass.Idempotent, new { }, (_, _) => function());
+
+        static async Task AskAsync(AgentContext context)
+        {
+            await ReadAsync(context, 1);
+            await context.AskPersonAsync<bool>("go", new("Go on?"), Token);
+        }
+    }
+
+    [Fact]
     public async Task Of_a_loop_that_a_checkpoint_skips_is_not_replaced_by_an_older_one()
     {
         var context = new TestAgentContext(journal);

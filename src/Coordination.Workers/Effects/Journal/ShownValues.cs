@@ -35,13 +35,10 @@ internal sealed class ShownValues
         {
             if (ShownState.NameIn(record) is { } name)
             {
-                stored[name] = new Value(record.Result!, ShownPosition.Parse(record.ArgsHash), LastRequest: 0);
+                stored[name] = new Value(record.Result!, ShownPosition.Parse(record.ArgsHash), LastRequest: 0, scheduler.Root);
             }
         }
     }
-
-    /// <summary>Whether the replay is over. A step without a history cannot tell that before its end.</summary>
-    private bool MayWrite => journal.Policy.HasHistory ? scheduler.Scopes.All(scope => scope.Replay.HasCaughtUp) : hasEnded;
 
     /// <summary>Returns what readers get if the step completes now.</summary>
     public Dictionary<string, byte[]> IfCompleted()
@@ -80,9 +77,9 @@ internal sealed class ShownValues
 
             stage |= flow.Scope == scheduler.Root ? 0 : 1;
             var after = flow.After > 0 ? flow.After : flow.Scope.Caller?.Call?.Request.Number ?? 0;
-            var wasDue = MayWrite && changed.Contains(name) && IsNew(name, hasCompleted: false);
+            var wasDue = changed.Contains(name) && MayWrite(name) && IsNew(name, hasCompleted: false);
             var count = previous?.Position.Stage == stage ? previous.Position.Count + 1 : 1;
-            latest[name] = new Value(json, new ShownPosition(stage, count, after), scheduler.History.LastNumber);
+            latest[name] = new Value(json, new ShownPosition(stage, count, after), scheduler.History.LastNumber, flow.Scope);
 
             // A return to the stored value needs its new position, or a replay that skips the return would end with the value before it.
             if (!wasDue)
@@ -138,11 +135,21 @@ internal sealed class ShownValues
     {
         lock (scheduler.Gate)
         {
-            return changed.Count > 0 && MayWrite
-                ? [.. changed.Where(name => IsNew(name, scheduler.Root.HasCompleted)).Select(name => (name, latest[name]))]
-                : [];
+            return
+            [
+                .. changed.Where(name => MayWrite(name) && IsNew(name, scheduler.Root.HasCompleted)).Select(name => (name, latest[name])),
+            ];
         }
     }
+
+    /// <summary>
+    /// Whether the replay is over in the scope of a name's latest value, and in the functions that this scope calls. Other scopes do not count,
+    /// because a function's result must not be stored without its values. A step without a history cannot tell before its end.
+    /// </summary>
+    private bool MayWrite(string name) =>
+        journal.Policy.HasHistory
+            ? scheduler.Scopes.All(scope => scope.Replay.HasCaughtUp || !scope.IsWithin(latest[name].Scope))
+            : hasEnded;
 
     /// <summary>Whether the latest value of a name may replace the stored one.</summary>
     private bool IsNew(string name, bool hasCompleted)
@@ -220,5 +227,6 @@ internal sealed class ShownValues
     /// <param name="Json">The value.</param>
     /// <param name="Position">Where it was shown.</param>
     /// <param name="LastRequest">The number of the history's last request at that time.</param>
-    private sealed record Value(byte[] Json, ShownPosition Position, int LastRequest);
+    /// <param name="Scope">The scope whose code showed it.</param>
+    private sealed record Value(byte[] Json, ShownPosition Position, int LastRequest, ScopeScheduler Scope);
 }
