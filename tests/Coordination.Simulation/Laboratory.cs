@@ -8,6 +8,11 @@ namespace Coordination.Simulation;
 internal sealed class Laboratory : IDisposable
 {
     private const int MaxMoves = 3_000_000;
+    private const string RunsAndHistories = """
+        SELECT format('%s %s %s %s %s', run_id, status, plan, steps, ending) FROM run UNION ALL
+        SELECT * FROM (SELECT format('%s %s %s %s %s %s', run_id, at, type, step_id, attempt, data) FROM run_history ORDER BY at, run_id, seq)
+        """;
+
     private readonly PersistenceMetrics metrics = new();
     private readonly string folder;
     private readonly string template;
@@ -44,6 +49,8 @@ internal sealed class Laboratory : IDisposable
         }
 
         AppDomain.CurrentDomain.FirstChanceException -= OnException;
+        if (print is not null && world.Checks.Failed)
+            ground.Read(RunsAndHistories, row => row.GetString(0)).ForEach(print);
         return new Result(scenario, world.Hash, world.Checks.Violations);
 
         // The product treats an invalid statement like an outage and retries it, so the code behind it would silently go untested.

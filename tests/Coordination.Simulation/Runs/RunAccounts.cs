@@ -85,7 +85,7 @@ internal sealed class RunAccounts(World world)
             $"""
             SELECT c.run_id FROM run c JOIN run p ON p.run_id = c.parent_run_id, json_each(c.steps) s
             WHERE c.status = 'Completed' AND p.status IN ('Failed', 'Cancelled', 'Expired') AND s.value ->> 'status' = 'done' AND NOT EXISTS ({CalledPivots})
-              AND NOT EXISTS ({ReportedAsLeft})
+              AND NOT EXISTS ({ReportedAsLeft}) AND NOT (p.reason IS 'IN_DOUBT' AND EXISTS ({CalledPivotsInDoubt}))
             """,
             "run undone, and not the run that it had called"
         );
@@ -110,6 +110,11 @@ internal sealed class RunAccounts(World world)
 
     private const string CalledPivots = """
         SELECT 1 FROM run o, json_each(o.steps) e WHERE o.parent_run_id = p.run_id AND e.value ->> 'status' = 'done' AND o.plan LIKE '%"pivot":true%'
+        """;
+
+    /// <summary>A child's pivot was stopped by force and may have taken effect, so an operator decides whether the parent is compensated.</summary>
+    private const string CalledPivotsInDoubt = """
+        SELECT 1 FROM run o, json_each(o.steps) e WHERE o.parent_run_id = p.run_id AND e.value ->> 'inDoubt' AND o.plan LIKE '%"pivot":true%'
         """;
 
     /// <summary>Completed or compensated, never both; only what was done is undone, the last first (I-3, I-16).</summary>
