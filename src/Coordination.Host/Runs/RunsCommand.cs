@@ -355,7 +355,7 @@ internal static class RunsCommand
                     )
                 )
                     invocation.Output.Note(
-                        $"The reversal of step {step.StepId} is still retried by itself, and this request does not bring its next retry forward."
+                        $"The compensation of step {step.StepId} is waiting to be retried automatically. This request does not shorten that wait."
                     );
                 return ExitCode.Ok;
             }
