@@ -5,7 +5,8 @@ import { agent, forwardUIMessageStream, PermanentFailure, serve } from 'coordina
 import { z } from 'zod'
 
 const Reply = z.object({ text: z.string() })
-const Message = Reply.extend({ photos: z.array(z.object({ mediaType: z.string(), url: z.string() })).default([]) })
+const Photo = z.object({ mediaType: z.string(), url: z.string(), filename: z.string().nullish() })
+const Message = Reply.extend({ photos: z.array(Photo).default([]) })
 const Order = z.object({ order: z.int() })
 const Refund = Order.extend({ cents: z.int().positive() })
 
