@@ -177,6 +177,16 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
 
     private async Task ShouldShowTheAttackInTheMonitorAsync()
     {
+        // The chat shows the refusal before the run has its mark, and the monitor's list keeps the rows that it has read first.
+        await Eventually.Until(
+            async () =>
+            {
+                var found = await profile!.APIRequest.GetAsync($"http://127.0.0.1:{apiPort}/coordination/api/v1/runs?q=mark:contained");
+                return (await found.JsonAsync())?.GetProperty("rows").GetArrayLength() > 0;
+            },
+            MaxWait,
+            "the run to be marked"
+        );
         var monitor = await OpenAsync($"http://127.0.0.1:{apiPort}/coordination/runs?q=mark:contained");
         await Expect(monitor.GetByTestId("marked")).ToHaveTextAsync("contained");
         await monitor.Locator("main").GetByRole(AriaRole.Link, new() { Name = "refunds", Exact = true }).First.ClickAsync();
