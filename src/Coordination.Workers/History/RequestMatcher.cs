@@ -98,7 +98,13 @@ internal class RequestMatcher
             found ??= First(byPlace.GetValueOrDefault((checkpoint, request.Identity)), request);
         }
 
-        found ??= First(byPlace.GetValueOrDefault((request.After, request.Identity)), request);
+        // Equal requests at one place keep their order, although the executions that made them had continued at different checkpoints.
+        var atPlace = First(byPlace.GetValueOrDefault((request.After, request.Identity)), request);
+        if (found is null || (found.Request.After == request.After && atPlace?.Number > skip?.Checkpoint.Number))
+        {
+            found = atPlace;
+        }
+
         if (found is null && skip?.Next is { } next && IsFormOf(next.Request, request))
         {
             // After a rollback, an iteration's prompt can equal the skipped one of the first iteration again.
@@ -150,15 +156,20 @@ internal class RequestMatcher
     /// <summary>Whether skipping to the checkpoint leaves the winners of races as they were.</summary>
     protected virtual bool KeepsRaces(RequestState read, RequestState checkpoint)
     {
-        return !IsOfFlow(checkpoint)
-            || recorded.Exists(state => state.Number > checkpoint.Number && state.Request.IsAwaited && IsOfFlow(state))
-            || !recorded.Exists(state =>
-                !IsOfFlow(state)
-                && Math.Max(state.Number, state.CompletedAfter) >= read.Number
+        // The flow may have skipped earlier loops too, so a race counts even if it was decided before this loop began.
+        return !checkpoint.CheckpointReads.Contains(read.Number)
+            || GoesOn(read.Number)
+            || checkpoint.CheckpointReads.All(first => GoesOn(first) || !HasParallelFlow(first));
+
+        bool GoesOn(int first) =>
+            recorded.Exists(state => state.Number > checkpoint.Number && state.Request.IsAwaited && state.CheckpointReads.Contains(first));
+
+        bool HasParallelFlow(int first) =>
+            recorded.Exists(state =>
+                !state.CheckpointReads.Contains(first)
+                && Math.Max(state.Number, state.CompletedAfter) >= first
                 && (checkpoint.Completion is null || state.Number <= checkpoint.CompletedAfter)
             );
-
-        bool IsOfFlow(RequestState state) => state.CheckpointReads.Contains(read.Number);
     }
 
     /// <summary>Returns the requests that a flow would skip by continuing at a checkpoint.</summary>

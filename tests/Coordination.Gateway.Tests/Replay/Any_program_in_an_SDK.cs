@@ -10,6 +10,8 @@ public sealed class Any_program_in_an_SDK(ITestOutputHelper output)
 {
     private static readonly int Programs = TestSize.Of(ordinary: 100, full: 2_000);
 
+    private static readonly Node KeptLoop = Of(Op.KeptLoop, Of(Op.Ask), Of(Op.Read));
+
     public static TheoryData<string> Sdks => Sdk.Names;
 
     [Theory, MemberData(nameof(Sdks))]
@@ -19,6 +21,14 @@ public sealed class Any_program_in_an_SDK(ITestOutputHelper output)
 
         trials.Count(trial => trial.Crashes > 0).ShouldBeGreaterThan(trials.Length / 5);
     }
+
+    [Theory, MemberData(nameof(Sdks))]
+    public Task That_has_lost_a_race_does_not_win_it_by_skipping_several_loops(string sdk) =>
+        CheckAsync(sdk, Of(Op.Any, Of(Op.Seq, KeptLoop, KeptLoop), Of(Op.Read)));
+
+    [Theory, MemberData(nameof(Sdks))]
+    public Task That_sleeps_twice_after_a_skipped_loop_keeps_the_order_of_its_sleeps(string sdk) =>
+        CheckAsync(sdk, Of(Op.Seq, KeptLoop, Of(Op.Seq, Of(Op.Sleep), Of(Op.Act), Of(Op.Ask))));
 
     [Theory, MemberData(nameof(Sdks))]
     public Task That_names_its_branches_may_await_anything_outside_races(string sdk) =>
@@ -53,6 +63,17 @@ public sealed class Any_program_in_an_SDK(ITestOutputHelper output)
         await using var newest = await RemoteProgram.StartAsync(Sdk.TypeScript("interpreter.ts", NodeEnvironment.Newest));
 
         await CheckAsync([oldest, newest], share: 24, mayBeHeld: false, Hops.None, Hops.None, Hops.Named);
+    }
+
+    private static Node Of(Op op, params Node[] parts) => new(op, 0, parts);
+
+    /// <summary>Runs one program with different crashes and orders of its results.</summary>
+    private static async Task CheckAsync(string sdk, Node program)
+    {
+        await using var interpreter = await RemoteProgram.StartAsync(Sdk.Named(sdk).Interpreter);
+        var trials = Enumerable.Range(0, 12).Select(seed => new Trial(seed, Hops.None, program));
+
+        (await RunAsync(trials, [interpreter], mayBeHeld: false)).ShouldBeEmpty(interpreter.Output);
     }
 
     private static async Task<string> MajorVersionAsync(string node)

@@ -6,10 +6,10 @@ using Coordination.Workers;
 namespace Coordination.Gateway.Tests.Replay;
 
 /// <summary>Drives one random program through an SDK to its end, with suspensions and crashes, and compares what the world saw with <see cref="Reference"/>.</summary>
-internal sealed class Trial(int seed, Hops hops)
+internal sealed class Trial(int seed, Hops hops, Node? given = null)
 {
     private readonly Random random = new(seed);
-    private readonly Node program = Portable(Node.Draw(new Random(seed), hops));
+    private readonly Node program = given ?? Portable(Node.Draw(new Random(seed), hops));
     private readonly MemoryJournal journal = new(TimeProvider.System);
     private readonly World world = new();
     private readonly QuietTimes quietTimes = new();
