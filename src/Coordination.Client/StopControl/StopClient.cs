@@ -85,7 +85,7 @@ public sealed class StopClient
 
         var (scope, run) = target.Scope is { } named ? (named, (Guid?)null) : await ScopeAsync(id, target, cancellationToken);
         var isNew = await StopStore.AddAsync(work, id, scope, run, by, note, length, cancellationToken);
-        if (!isNew && !(await FindAsync(id, cancellationToken) is { } known && IsSame(known)))
+        if (!isNew && !(await StopStore.FindAsync(work, id, cancellationToken) is { } known && IsSame(known)))
         {
             throw new StopIdTakenException(id);
         }

@@ -74,6 +74,17 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
         return await work.QueryAsync(insert, _ => 1, cancellationToken) is [_];
     }
 
+    /// <summary>Reads a stop through a unit of work. On SQLite, only the unit sees the rows of other units that share its commit.</summary>
+    public static async Task<FleetStop?> FindAsync(IUnitOfWork work, Guid id, CancellationToken cancellationToken) =>
+        await work.QueryAsync(
+            $"SELECT id, covers, set_by, note, set_at, ends_at, ended_at, ended_by, run_id FROM coordination.fleet_stop WHERE id = {id}",
+            Read,
+            cancellationToken
+        )
+            is [var stop]
+            ? stop
+            : null;
+
     /// <summary>Ends a stop. Returns false if it has already ended or does not exist.</summary>
     public static async Task<bool> EndAsync(IUnitOfWork work, Guid id, string by, CancellationToken cancellationToken) =>
         await work.QueryAsync(

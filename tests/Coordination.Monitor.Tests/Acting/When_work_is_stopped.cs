@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
+using Coordination.Persistence;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -82,7 +83,10 @@ public abstract class When_work_is_stopped(bool postgres)
             SendAsync(ann, "stops", new { what = "tool", name = "pay" }, key)
         );
         foreach (var answer in both)
+        {
+            answer.StatusCode.ShouldBe(HttpStatusCode.OK, await answer.Content.ReadAsStringAsync());
             Text((await answer.JsonAsync()).GetProperty("stop"), "id").ShouldBe(key);
+        }
 
         (await SendAsync(ann, "stops", new { what = "tool", name = "other" }, key)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
         (await SendAsync(ann, "stops", new { what = "tool", name = "other" }, "x")).StatusCode.ShouldBe(HttpStatusCode.BadRequest);
@@ -178,7 +182,28 @@ public abstract class When_work_is_stopped(bool postgres)
 }
 
 [Trait("tier", "ci")]
-public sealed class When_work_is_stopped_on_SQLite() : When_work_is_stopped(postgres: false);
+public sealed class When_work_is_stopped_on_SQLite() : When_work_is_stopped(postgres: false)
+{
+    [Fact, Trait("req", "BKP-06")]
+    public async Task A_request_and_its_repeat_that_share_a_commit_are_answered_with_one_stop()
+    {
+        await using var host = await ActingHost.StartAsync(postgres: false);
+        var (stops, ct) = (host.Services.GetRequiredService<StopService>(), TestContext.Current.CancellationToken);
+        var (ann, id) = (new Viewer("ann", new HashSet<MonitorRole> { MonitorRole.Operator }, "test"), Guid.NewGuid());
+        Task<StopInForce> first,
+            repeat;
+        await using (var writer = host.Services.GetRequiredService<IUnitOfWorkFactory>().Create(alone: true))
+        {
+            // Both requests queue behind this writer, so the repeat finds the first one's row before it is committed.
+            await writer.GetTransactionAsync(ct);
+            first = stops.SetAsync(ann, id, StopTarget.Tool("pay"), note: null, length: null, ct);
+            repeat = stops.SetAsync(ann, id, StopTarget.Tool("pay"), note: null, length: null, ct);
+        }
+
+        (await Task.WhenAll(first, repeat)).Select(answer => answer.Stop.Id).ShouldBe([id, id]);
+        (await host.Services.GetRequiredService<StopClient>().ListAsync(ended: true, ct)).ShouldHaveSingleItem();
+    }
+}
 
 [Trait("needs", "servers")]
 public sealed class When_work_is_stopped_on_PostgreSQL() : When_work_is_stopped(postgres: true);
