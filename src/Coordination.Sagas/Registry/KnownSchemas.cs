@@ -24,33 +24,34 @@ internal sealed class KnownSchemas : IDisposable
     )
     {
         (this.local, this.policies, IsStrict) = (local.ToLookup(one => one.AgentType, StringComparer.Ordinal), policies, isStrict);
-        Sql current = $"""
+        announced = new(time, Fresh, async token => ByType(await units.QueryAsync(Current, ReadSchema, token)));
+    }
+
+    private static Sql Current =>
+        $"""
             SELECT c.agent_type, c.contract, s.input_schema, s.output_schema
             FROM coordination.agent_contract AS c LEFT JOIN coordination.contract_schema AS s ON s.agent_type = c.agent_type AND s.contract = c.contract
             WHERE s.last_seen_at > {-ContractStore.LiveFor:fromNow} OR NOT EXISTS (SELECT 1 FROM coordination.contract_schema AS n
               WHERE n.agent_type = s.agent_type AND n.contract = s.contract AND n.last_seen_at > s.last_seen_at)
             """;
-        announced = new(
-            time,
-            Fresh,
-            async token =>
-                (await units.QueryAsync(current, row => (Type: row.Text("agent_type"), Schema: ReadSchema(row)), token)).ToLookup(
-                    row => row.Type,
-                    row => row.Schema,
-                    StringComparer.Ordinal
-                )
-        );
-    }
 
     /// <summary>Whether a plan with problems is rejected, as opposed to started with a warning.</summary>
     public bool IsStrict { get; }
 
-    public async ValueTask<List<Problem>> ProblemsAsync(RunPlan plan, CancellationToken cancellationToken)
+    public async ValueTask<List<Problem>> ProblemsAsync(IUnitOfWork work, RunPlan plan, CancellationToken cancellationToken)
     {
         var known = await announced.GetAsync(cancellationToken);
         var problems = Check(plan, known);
-        var mayBeStale = problems.Count > 0 || (IsStrict && plan.Steps.Any(step => !known.Contains(step.AgentType)));
-        return mayBeStale ? Check(plan, await announced.GetAsync(JustRead, cancellationToken)) : problems;
+        if (problems.Count == 0 && !(IsStrict && plan.Steps.Any(step => !known.Contains(step.AgentType))))
+            return problems;
+        known = await announced.GetAsync(JustRead, cancellationToken);
+        // The unit of work has accepted every agent type, so it sees an announcement that the cache lacks, even one that shares its commit on SQLite.
+        if (
+            IsStrict
+            && plan.Steps.Any(step => step.Electorate is null && !known.Contains(step.AgentType) && !local.Contains(step.AgentType))
+        )
+            known = ByType(await work.QueryAsync(Current, ReadSchema, cancellationToken));
+        return Check(plan, known);
     }
 
     /// <inheritdoc cref="WiringCheck.UnservedContracts"/>
@@ -67,6 +68,9 @@ internal sealed class KnownSchemas : IDisposable
     private static KnownSchema SchemaOf(LocalContract contract) =>
         new(contract.Contract, contract.Schemas()?.Input, contract.Schemas()?.Output);
 
-    private static KnownSchema ReadSchema(Row row) =>
-        new(row.Text("contract"), row.JsonOrNull("input_schema"), row.JsonOrNull("output_schema"));
+    private static (string Type, KnownSchema Schema) ReadSchema(Row row) =>
+        (row.Text("agent_type"), new(row.Text("contract"), row.JsonOrNull("input_schema"), row.JsonOrNull("output_schema")));
+
+    private static ILookup<string, KnownSchema> ByType(IEnumerable<(string Type, KnownSchema Schema)> rows) =>
+        rows.ToLookup(row => row.Type, row => row.Schema, StringComparer.Ordinal);
 }

@@ -83,7 +83,7 @@ internal sealed class RunAdmission(
             return ForAnnouncement;
         if (problems.Count > 0)
             return new SubmissionVerdict.Reject(problems);
-        var wiring = await schemas.ProblemsAsync(submission.Plan, token);
+        var wiring = await schemas.ProblemsAsync(work, submission.Plan, token);
         if (wiring.Count > 0 && (schemas.IsStrict || isVote))
             return new SubmissionVerdict.Reject(wiring);
         List<string> warnings = [.. wiring.Select(one => one.Message), .. await schemas.UnservedContractsAsync(submission.Plan, token)];

@@ -5,10 +5,12 @@ using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
+using Coordination.Sagas.Registry;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Monitor.Tests.Work;
 
@@ -188,6 +190,25 @@ public abstract class When_contracts_evolve(bool postgres) : IAsyncLifetime
             Stop
         );
         await host.UntilAsync("contracts?agentType=mail", list => Rows(list)[0].GetProperty("changes").GetArrayLength() == 10);
+    }
+
+    [Fact, Trait("req", "REG-03")]
+    public async Task A_plan_is_checked_against_the_schema_of_an_agent_type_that_was_announced_after_the_last_read()
+    {
+        using var schemas = new KnownSchemas(host.Units, [], policies: null, isStrict: true, new FakeTimeProvider());
+        var plan = Plan.Named("letter").Step("send", "mail", new { }).Build();
+        (await ProblemsAsync()).ShouldBeEmpty();
+
+        await AnnounceAsync("mail", "mail.v1", """{"type":"object","required":["to"]}""", "true");
+        await host.UntilAsync("contracts?agentType=mail", list => Rows(list).Count == 1);
+
+        (await ProblemsAsync()).ShouldHaveSingleItem().ShouldContain("requires the input member 'to'");
+
+        async Task<IEnumerable<string>> ProblemsAsync()
+        {
+            await using var work = host.Units.Create();
+            return (await schemas.ProblemsAsync(work, plan, Stop)).Select(problem => problem.Message);
+        }
     }
 
     private static RunPlan Refund() => Plan.Named("refund").Step("pay", "refund", new Order(5)).Build();
