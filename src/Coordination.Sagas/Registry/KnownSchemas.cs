@@ -42,16 +42,15 @@ internal sealed class KnownSchemas : IDisposable
     {
         var known = await announced.GetAsync(cancellationToken);
         var problems = Check(plan, known);
-        if (problems.Count == 0 && !(IsStrict && plan.Steps.Any(step => !known.Contains(step.AgentType))))
+        if (problems.Count == 0 && !NeedsSchema())
             return problems;
         known = await announced.GetAsync(JustRead, cancellationToken);
-        // The unit of work has accepted every agent type, so it sees an announcement that the cache lacks, even one that shares its commit on SQLite.
-        if (
-            IsStrict
-            && plan.Steps.Any(step => step.Electorate is null && !known.Contains(step.AgentType) && !local.Contains(step.AgentType))
-        )
+        // The unit of work may have admitted the plan because of an announcement that the cache lacks. On SQLite it may not be committed yet.
+        if (NeedsSchema())
             known = ByType(await work.QueryAsync(Current, ReadSchema, cancellationToken));
         return Check(plan, known);
+
+        bool NeedsSchema() => IsStrict && CheckWith(known).HasUnknownContract(plan);
     }
 
     /// <inheritdoc cref="WiringCheck.UnservedContracts"/>

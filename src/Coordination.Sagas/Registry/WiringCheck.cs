@@ -40,6 +40,10 @@ internal sealed class WiringCheck(Func<string, IEnumerable<KnownSchema>> schemas
         where served.Count > 0 && !served.Contains(step.Contract, StringComparer.Ordinal)
         select $"step '{step.Id}' waits, because no worker has announced the contract '{step.Contract}'{Nearest.Hint(step.Contract!, served)}";
 
+    /// <summary>Whether a step goes unchecked because its agent type or its contract is unknown.</summary>
+    public bool HasUnknownContract(RunPlan plan) =>
+        plan.Steps.Any(step => step is { Contract: not VotePlan.Contract, Electorate: null } && SchemasOf(step).Count == 0);
+
     private List<KnownSchema> SchemasOf(PlanStep step) =>
         step.Electorate is null
             ? [.. schemasOf(step.AgentType).Where(schema => step.Contract is null || schema.Contract == step.Contract)]

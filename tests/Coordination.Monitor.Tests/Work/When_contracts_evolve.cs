@@ -192,15 +192,16 @@ public abstract class When_contracts_evolve(bool postgres) : IAsyncLifetime
         await host.UntilAsync("contracts?agentType=mail", list => Rows(list)[0].GetProperty("changes").GetArrayLength() == 10);
     }
 
-    [Fact, Trait("req", "REG-03")]
-    public async Task A_plan_is_checked_against_the_schema_of_an_agent_type_that_was_announced_after_the_last_read()
+    [Theory, InlineData("mail", null), InlineData("refund", "refund.v3"), Trait("req", "REG-03")]
+    public async Task A_plan_is_checked_against_a_schema_that_was_announced_after_the_last_read(string type, string? contract)
     {
         using var schemas = new KnownSchemas(host.Units, [], policies: null, isStrict: true, new FakeTimeProvider());
-        var plan = Plan.Named("letter").Step("send", "mail", new { }).Build();
+        var plan = Plan.Named("letter").Step("send", type, new { }).Build();
+        plan = plan with { Steps = [plan.Steps[0] with { Contract = contract }] };
         (await ProblemsAsync()).ShouldBeEmpty();
 
-        await AnnounceAsync("mail", "mail.v1", """{"type":"object","required":["to"]}""", "true");
-        await host.UntilAsync("contracts?agentType=mail", list => Rows(list).Count == 1);
+        await AnnounceAsync(type, contract ?? $"{type}.v1", """{"type":"object","required":["to"]}""", "true");
+        await host.UntilAsync("contracts", list => Rows(list).Count == 6);
 
         (await ProblemsAsync()).ShouldHaveSingleItem().ShouldContain("requires the input member 'to'");
 
