@@ -34,7 +34,7 @@ Steps, in order:
   data       Record the release's stored data on PostgreSQL and SQLite, also with both SDKs.
   workers    Add the release to the tests that run two versions side by side.
   program    Compile Programs/X.Y against the release.
-  version    Set PreviousRelease and raise BaseVersion, in the lock files and the SDKs too.
+  version    Set PreviousRelease and raise BaseVersion, in the lock files, the SDKs and the chart too.
   changelog  Date the heading "## X.Y.N (unreleased)", and add the next one.
   tag        Tag the commit locally as vX.Y.N. No build or test depends on tags.
 The steps api and names read the working tree. If a step fails, fix the cause, then run it
@@ -195,6 +195,7 @@ step_version() {
   local lock
   rewrite Directory.Build.props sed "s|\(<BaseVersion>\)[^<]*|\1$next|; s|\(<PreviousRelease>\)[^<]*|\1$commit|"
   rewrite sdks/python/src/coordination/_version.py sed "s|\"$base\.0\"|\"$next.0\"|"
+  rewrite deploy/Chart.yaml sed "s|^version: .*|version: $next.0|"
   # npm writes the SDK's version after its name or its path, also in a sample's lock file.
   git ls-files 'sdks/typescript/package.json' '*package-lock.json' | while read -r lock; do
     rewrite "$lock" sed -E "/\"name\": \"coordination-agents\",|sdks\/typescript\": \{/,/\"version\"/s|\"$base\.0\"|\"$next.0\"|"

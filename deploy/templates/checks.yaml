@@ -2,7 +2,7 @@
 {{- $faults := list }}
 {{- $trial := .Values.trial.enabled }}
 {{- if not .Values.image }}
-{{- $faults = append $faults "image is missing. Name the image of the command, such as registry.example.org/coordination:0.6.1." }}
+{{- $faults = append $faults "image is missing. Name the image of the command, such as registry.example.org/coordination:0.7.1." }}
 {{- end }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,29}$" .Release.Name) }}
 {{- $faults = append $faults "The release's name must begin with a letter, and have at most 30 of the characters a-z 0-9 -." }}

@@ -18,6 +18,7 @@ public sealed class The_release_script : IDisposable
         write CHANGELOG.md '## 0.9.N (unreleased)'
         write src/Shop/packages.lock.json '"Coordination.Client": "[0.9.0, )"' '"Other": "[0.9.0, )"'
         write sdks/python/src/coordination/_version.py '__version__ = "0.9.0"'
+        write deploy/Chart.yaml 'version: 0.9.0'
         write sdks/typescript/package.json '"name": "coordination-agents",' '"version": "0.9.0",'
         write sdks/typescript/package-lock.json "$(cat sdks/typescript/package.json)" '"node_modules/other": {' '"version": "0.9.0",'
         write $api.Shipped.txt '#nullable enable' Shop.Cart
@@ -53,6 +54,7 @@ public sealed class The_release_script : IDisposable
         output.ShouldContain($"make.sh {commit[..8]}");
         output.ShouldContain($"compile.sh {commit} 0.9 Shop");
         (await OutputAsync("cat $releases")).ShouldContain($"[\"0.9.2\"] = \"{commit}\",\n        }};");
+        (await OutputAsync("cat deploy/Chart.yaml")).ShouldBe("version: 0.10.0");
         (await OutputAsync("cat sdks/python/src/coordination/_version.py")).ShouldBe("__version__ = \"0.10.0\"");
         (await OutputAsync("cd sdks/typescript && grep -ho '0[.0-9]*' package.json package-lock.json")).ShouldBe("0.10.0\n0.10.0\n0.9.0");
         (

@@ -12,5 +12,6 @@ public static class Releases
             ["0.3.205"] = "ed37d79e55c478a957e40ba3b649a08e6363ee40",
             ["0.4.195"] = "2a51feb6a60c87e96a874f09ce43ee0fcd37e60f",
             ["0.5.244"] = "7c5bdb414f94e6b26d1d61768c441c6709c2dd5d",
+            ["0.6.117"] = "3e538e0519899f22014a5977569ec5f1c53e8eb4",
         };
 }
