@@ -22,6 +22,7 @@ Before, commit these in tests/Coordination.Compatibility.Tests, and pass ./test.
   * Names/: a call of each new command in What_commands_print, and newly documented SQL
     functions in What_the_views_show. A new message or member of the gateway protocol needs
     a use in Names/Protocol, and a new version of the protocol needs its own list.
+  * Names/Released/chart/: a values file for each new feature of the Helm chart.
   * Stored/: work that uses the new features (see tests/Coordination.Stored.Maker/README.md).
 
 Every extended suite must have passed since the previous release: run ./test.sh --full, or
@@ -30,7 +31,7 @@ take the results of the scheduled workflow, and commit tests/extended-suites.tsv
 Steps, in order:
   api        Move PublicAPI.Unshipped.txt to Shipped.txt, or to Shipped.Kept.txt for hidden types.
   names      Add to Names/Released the new commands, outputs, settings, views and migrations,
-             and what is new in the HTTP API, the gateway protocol and both SDKs.
+             and what is new in the HTTP API, the gateway protocol, the chart and both SDKs.
   data       Record the release's stored data on PostgreSQL and SQLite, also with both SDKs.
   workers    Add the release to the tests that run two versions side by side.
   program    Compile Programs/X.Y against the release.

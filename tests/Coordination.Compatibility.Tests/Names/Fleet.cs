@@ -8,7 +8,7 @@ namespace Coordination.Compatibility.Tests.Names;
 /// <summary>Agents and voters that leave work of every kind for people.</summary>
 internal static class Fleet
 {
-    public const int AgentTypes = 10;
+    public const int AgentTypes = 11;
 
     /// <summary>Undone: the clerk's work.</summary>
     public static RunPlan Fails { get; } =
@@ -21,6 +21,7 @@ internal static class Fleet
     public static void AddFleet(this IServiceCollection services)
     {
         services.AddAgent<Clerk>("clerk").AddAgent<Asker>("asker").AddAgent<Mailer>("mailer").AddAgent<Refuser>("refuser");
+        services.AddAgent<Payer>("payer");
         services
             .AddVoter<SaysYes>("says-yes", voter => voter.Inline = true)
             .AddVoter<SaysNo>("says-no", voter => voter.Inline = true)
@@ -88,6 +89,18 @@ internal static class Fleet
     }
 
     private sealed record Receipt(int Number);
+
+    /// <summary>Fails after a payment that has a guard.</summary>
+    private sealed class Payer : IAgent<Work, Work>
+    {
+        private static readonly EffectTool Pay = new("pay", EffectClass.Keyed) { Scope = ["text"], OncePer = TimeSpan.FromDays(1) };
+
+        public async Task<Work> ExecuteAsync(Work input, AgentContext context, CancellationToken cancellationToken)
+        {
+            await context.Effect(Pay, input, (_, _) => Task.FromResult(new Receipt(1)));
+            throw new PermanentFailure("The order was withdrawn.");
+        }
+    }
 
     private sealed class Refuser : IAgent<Work, Work>
     {

@@ -41,6 +41,10 @@ public sealed class What_a_host_is_told(Embedded embedded)
             [SettingNames.Mcp] = new McpSettings(),
             [SettingNames.Api] = new ApiSettings(),
             [SettingNames.Worker] = new WorkerOptions(),
+            [SettingNames.Gateway] = settings.Gateway,
+            [SettingNames.Deployment] = Activator.CreateInstance(
+                typeof(WorkerOptions).Assembly.GetType("Coordination.Workers.DeployedAgent", throwOnError: true)!
+            )!,
         };
         Released.ShouldStand(
             "settings.txt",

@@ -1,10 +1,7 @@
 using System.Text.Json;
 using Coordination.Testing;
 using Coordination.Workers;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using ModelContextProtocol.Server;
 
 namespace Coordination.Compatibility.Tests.Names;
 
@@ -137,16 +134,7 @@ public sealed partial class What_commands_print
 
     private async Task McpAsync()
     {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
-        builder
-            .Services.AddRoutingCore()
-            .AddMcpServer()
-            .WithHttpTransport()
-            .WithTools([McpServerTool.Create(() => "found", new() { Name = "search" })]);
-        await using var server = builder.Build();
-        server.MapMcp();
-        await server.StartAsync();
+        await using var server = await ArchiveServer.StartAsync();
         var file = Path.Combine(folder.FullName, "mcp.lock.json");
         await PrintAsync("mcp pin", $"archive --url {server.Urls.First()} --file '{file}'");
         await PrintAsync("mcp check", $"--file '{file}'");

@@ -23,7 +23,6 @@ public sealed partial class What_commands_print(Served served) : IDisposable
         "operations cancel",
         "operations resume",
         "operations suspend",
-        "runs undo",
     ];
 
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-outputs-");
@@ -95,6 +94,18 @@ public sealed partial class What_commands_print(Served served) : IDisposable
         await PrintAsync("effects resolve", $$"""{{run}} {{effects[0].GetProperty("key")}} happened --result '{"number":17}'""");
         await PrintAsync("journal show", $"{run}");
         await PrintAsync("journal verify", $"{run}");
+
+        var paid = (await PrintAsync("submit", "- --wait", Served.Plan("payer"))).GetProperty("runId");
+        var payment = (await PrintAsync("effects list", $"--run {paid}"))[0].GetProperty("key");
+        await PrintAsync("runs undo", $"{paid} --by-hand one --note refunded");
+        Typed? released = null;
+        await Eventually.Until(
+            async () =>
+                (released = await served.RunAsync($"coordination effects release {paid} {payment} --note refunded --json")).ExitCode == 0,
+            TimeSpan.FromSeconds(60),
+            "the host to record the reversal"
+        );
+        Keep("effects release", released!);
     }
 
     private async Task BallotsAsync()
@@ -121,6 +132,7 @@ public sealed partial class What_commands_print(Served served) : IDisposable
             "the host to record the report"
         );
         await PrintAsync("ballots compare", "-", Policy);
+        await PrintAsync("ballots independence");
         foreach (var file in new[] { "refund.json", "refund-weighted.json" })
             await PrintAsync("ballots simulate", Path.Combine(Released.PathOf(""), "../../../../docs/examples", file));
     }

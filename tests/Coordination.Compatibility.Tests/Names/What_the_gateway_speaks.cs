@@ -7,11 +7,11 @@ using Coordination.Workers;
 namespace Coordination.Compatibility.Tests.Names;
 
 /// <summary>
-/// SDKs that speak version 1 of the gateway protocol. The gateway's members are taken from its real messages. A program's members stand if the gateway
+/// SDKs that speak a released version of the gateway protocol. The gateway's members are taken from its real messages. A program's members stand if the gateway
 /// still acts on them, or still refuses a value of the wrong type.
 /// </summary>
 [Trait("kind", "compatibility"), Trait("tier", "check")]
-public sealed class What_the_gateway_speaks : IDisposable
+public sealed partial class What_the_gateway_speaks : IDisposable
 {
     private const string Token = "compatibility";
     private const string Listening = "Listening on ";
@@ -27,40 +27,51 @@ public sealed class What_the_gateway_speaks : IDisposable
     [Fact]
     public async Task Every_message_and_member_of_version_1_stands()
     {
-        await Task.WhenAll(OnTheTestHostAsync(), UnderDevAsync());
-        await RefusalsAsync();
+        await Task.WhenAll(OnTheTestHostAsync(1), UnderDevAsync(1));
+        await RefusalsAsync(1);
 
         Released.ShouldStand("gateway-protocol-1.txt", transcript.Items);
+    }
+
+    [Fact]
+    public async Task Every_message_and_member_of_version_2_stands()
+    {
+        await Task.WhenAll(OnTheTestHostAsync(2), UnderDevAsync(2), AdditionsOfVersion2Async());
+        await RefusalsAsync(2);
+
+        if (Released.Accepting)
+            ProtocolSchema.Unused(transcript).ShouldBeEmpty("A release needs a use of each message and member.");
+        Released.ShouldStand("gateway-protocol-2.txt", transcript.Items);
     }
 
     private static object Submission(string task) => new { contract = "tour.v1", input = new { task } };
 
     private static JsonElement Input(string task) => JsonSerializer.SerializeToElement(new { task });
 
-    private static async Task ShouldReceiveAsync(Version1Program program, string type)
+    private static async Task ShouldReceiveAsync(GatewayProgram program, string type)
     {
         var message = await program.ReceiveAsync();
         message.GetProperty("type").GetString().ShouldBe(type, $"{message}");
     }
 
     /// <summary>Runs <c>gateway --test</c> in this process, until the program's connection has ended.</summary>
-    private static async Task WithTestGatewayAsync(Transcript notes, ScopeCode agents, Func<Version1Program, Task> use)
+    private static async Task WithTestGatewayAsync(Transcript notes, ScopeCode agents, Func<GatewayProgram, Task> use, string options = "")
     {
         await using var output = new LiveOutput();
         var environment = new Dictionary<string, string?> { ["COORDINATION_GATEWAY_TOKEN"] = Token };
         var gateway = Typed.RunAsync(
-            "coordination gateway --test --listen 127.0.0.1:0",
+            $"coordination gateway --test --listen 127.0.0.1:0 {options}",
             environment,
             live: output,
             cancellationToken: Cancel
         );
         await Eventually.Until(() => $"{output}".EndsWith('\n'), Timeout, "the gateway to listen", Cancel);
-        await using (var program = new Version1Program($"{output}"[Listening.Length..].Trim(), notes, agents))
+        await using (var program = new GatewayProgram($"{output}"[Listening.Length..].Trim(), notes, agents))
             await use(program);
         await gateway.WaitAsync(Timeout, Cancel);
     }
 
-    private Task OnTheTestHostAsync()
+    private Task OnTheTestHostAsync(int version)
     {
         var agents = new Version1Agents(transcript);
         return WithTestGatewayAsync(
@@ -68,7 +79,7 @@ public sealed class What_the_gateway_speaks : IDisposable
             agents.RunAsync,
             async program =>
             {
-                program.Send("hello", Version1Agents.Hello(Token));
+                program.Send("hello", Version1Agents.Hello(Token, version));
                 await ShouldReceiveAsync(program, "welcome");
                 var call = new { text = "Hello.", toolCalls = new[] { new { name = "look", arguments = new { } } } };
                 var models = new { shop = new object[] { call, new { text = "Second." }, new { text = "Third." } } };
@@ -90,7 +101,7 @@ public sealed class What_the_gateway_speaks : IDisposable
         );
     }
 
-    private static async Task CallAndFailAsync(Version1Program program)
+    private static async Task CallAndFailAsync(GatewayProgram program)
     {
         var runId = await program.TestAsync("submit", Submission("call"));
         $"{await program.TestAsync("runToEnd", new { runId })}".ShouldBe("found paid shipped sent String Hello. look");
@@ -111,7 +122,7 @@ public sealed class What_the_gateway_speaks : IDisposable
         $"{(await program.TryAsync("runToEnd", new { runId })).GetProperty("error").GetProperty("message")}".ShouldContain("No.");
     }
 
-    private static async Task WaitAndCancelAsync(Version1Program program)
+    private static async Task WaitAndCancelAsync(GatewayProgram program)
     {
         var runId = await program.TestAsync(
             "submit",
@@ -162,8 +173,8 @@ public sealed class What_the_gateway_speaks : IDisposable
         $"{(await program.TryAsync("runToEnd", new { runId })).GetProperty("error").GetProperty("status")}".ShouldBe("cancelled");
     }
 
-    /// <summary>Covers what the test mode lacks: plans, an aborted call, an interrupted turn and a graceful shutdown.</summary>
-    private async Task UnderDevAsync()
+    /// <summary>Covers what the test mode lacks: plans, an aborted call, an interrupted turn, the heartbeat and a graceful shutdown.</summary>
+    private async Task UnderDevAsync(int version)
     {
         var agents = new Version1Agents(transcript);
         await using var dev = new SdkInstallation(Path.Combine(folder.FullName, "dev.db"), broker: null);
@@ -172,8 +183,8 @@ public sealed class What_the_gateway_speaks : IDisposable
         string? Announcement() => dev.Lines.FirstOrDefault(line => line.StartsWith(Listening, StringComparison.Ordinal));
         await dev.UntilAsync(() => Task.FromResult(Announcement() is not null), "the program to start");
         var variables = Announcement()![Listening.Length..].Split(' ');
-        await using var program = new Version1Program(variables[0], transcript, agents.RunAsync);
-        program.Send("hello", Version1Agents.Hello(variables[1]));
+        await using var program = new GatewayProgram(variables[0], transcript, agents.RunAsync);
+        program.Send("hello", Version1Agents.Hello(variables[1], version));
         await ShouldReceiveAsync(program, "welcome");
         await starting;
 
@@ -193,18 +204,20 @@ public sealed class What_the_gateway_speaks : IDisposable
         $"{last.Outputs.Values.FirstOrDefault()}".ShouldBe("3 2 2 cut reply-2", last.Detail);
         (await dev.EndAsync(run)).Compensated.ShouldBe(["count"]);
         agents.Undone.ShouldBe(["17", "reserve 12A"], ignoreOrder: true);
+        if (version > 1)
+            await program.Pinged.Task.WaitAsync(Timeout, Cancel);
         program.Send("drain", new { });
         await ShouldReceiveAsync(program, "bye");
     }
 
     /// <summary>Gives each option of <c>hello</c> a value of the wrong type, which the gateway refuses only if it reads the option.</summary>
-    private async Task RefusalsAsync()
+    private async Task RefusalsAsync(int version)
     {
         string[] ofAgents = ["concurrency", "definition", "continuesFrom", "waitInPlaceMs", "owner", "contact", "purpose"];
         string[] ofBackends = ["maxConcurrency", "callsPerMinute", "tokensPerMinute"];
         foreach (var (list, option) in ofAgents.Select(one => ("agents", one)).Concat(ofBackends.Select(one => ("backends", one))))
         {
-            var hello = Version1Agents.Hello(Token);
+            var hello = Version1Agents.Hello(Token, version);
             hello[list]![0]![option] = new JsonObject();
             await WithTestGatewayAsync(
                 new Transcript(),

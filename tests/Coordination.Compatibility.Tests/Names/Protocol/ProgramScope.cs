@@ -7,10 +7,10 @@ namespace Coordination.Compatibility.Tests.Names;
 /// <summary>The code of a step or of a call. It returns the members of its request <c>return</c>.</summary>
 internal delegate Task<object> ScopeCode(ProgramScope scope);
 
-/// <summary>One scope of a <see cref="Version1Program"/>. Its code has one task, so each wait for a result ends an activation.</summary>
-internal sealed class ProgramScope(Version1Program program, JsonElement opening)
+/// <summary>One scope of a <see cref="GatewayProgram"/>. Its code has one task, so each wait for a result ends an activation.</summary>
+internal sealed class ProgramScope(GatewayProgram program, JsonElement opening)
 {
-    private static readonly string[] Immediate = ["now", "uuid", "random", "record", "key", "state"];
+    private static readonly string[] Immediate = ["now", "uuid", "random", "record", "key", "state", "mcpTools"];
 
     private readonly Channel<JsonElement> delivered = Channel.CreateUnbounded<JsonElement>();
     private readonly List<(string Op, ScopeCode? Call, ScopeCode? Probe)> requests = [];

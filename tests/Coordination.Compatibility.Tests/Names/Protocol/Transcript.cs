@@ -25,6 +25,16 @@ internal sealed class Transcript
         "tools",
         "headers",
         "requests",
+        "identity",
+        "wholeInput",
+        "outputSchemas",
+        "requestBody",
+        "claims",
+        "equal",
+        "atMost",
+        "trusts",
+        "undo",
+        "thrown",
     ];
 
     /// <summary>Members whose values are part of the protocol.</summary>

@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 
 namespace Coordination.Compatibility.Tests.Names;
 
-/// <summary>Agents that together make every request of version 1 of the gateway protocol. Their outputs show what the requests did.</summary>
+/// <summary>Agents that together make every request of version 1 of the gateway protocol, which later versions have too. Their outputs show what the requests did.</summary>
 internal sealed class Version1Agents(Transcript transcript)
 {
     private static readonly string[] ToolOptions =
@@ -45,12 +45,12 @@ internal sealed class Version1Agents(Transcript transcript)
     /// <summary>Completes when the task <c>block</c> is inside its call.</summary>
     public TaskCompletionSource Blocked { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public static JsonObject Hello(string token) =>
+    public static JsonObject Hello(string token, int version) =>
         JsonNode
             .Parse(
                 $$"""
                 {
-                  "protocol": 1, "token": "{{token}}", "sdk": "compatibility 0.5",
+                  "protocol": {{version}}, "token": "{{token}}", "sdk": "compatibility 0.5",
                   "agents": [{
                     "contract": "tour.v1", "inputSchema": { "type": "object", "properties": { "task": { "type": "string" } }, "required": ["task"] },
                     "outputSchema": { "type": "string" }, "compensates": true, "cleansUp": true, "concurrency": 4, "definition": "second",
@@ -104,7 +104,7 @@ internal sealed class Version1Agents(Transcript transcript)
         return new { value = string.Join(' ', results) };
     }
 
-    private static ScopeCode Returns(object value) => _ => Task.FromResult<object>(new { value });
+    public static ScopeCode Returns(object value) => _ => Task.FromResult<object>(new { value });
 
     private static ScopeCode Fails(string kind) =>
         _ =>

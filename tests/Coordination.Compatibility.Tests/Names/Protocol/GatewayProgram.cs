@@ -5,13 +5,13 @@ using System.Threading.Channels;
 
 namespace Coordination.Compatibility.Tests.Names;
 
-/// <summary>A program that speaks version 1 of the gateway protocol, whichever version the SDKs speak. It notes each message in a transcript.</summary>
-internal sealed class Version1Program : IAsyncDisposable
+/// <summary>A program that speaks the version of the gateway protocol that its <c>hello</c> names, whichever version the SDKs speak. It notes each message in a transcript.</summary>
+internal sealed class GatewayProgram : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     /// <summary>The requests whose value has members of the protocol.</summary>
-    private static readonly string[] Structured = ["tool", "model", "receive", "budget", "now", "uuid", "random", "key"];
+    private static readonly string[] Structured = ["tool", "model", "receive", "budget", "now", "uuid", "random", "key", "vote", "kept"];
 
     private readonly Channel<JsonElement> others = Channel.CreateUnbounded<JsonElement>();
     private readonly Dictionary<long, ProgramScope> scopes = [];
@@ -20,8 +20,9 @@ internal sealed class Version1Program : IAsyncDisposable
     private readonly ScopeCode agents;
     private readonly Task reading;
     private int tests;
+    private int version;
 
-    public Version1Program(string address, Transcript transcript, ScopeCode agents)
+    public GatewayProgram(string address, Transcript transcript, ScopeCode agents)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         socket.Connect(IPEndPoint.Parse(address));
@@ -31,10 +32,15 @@ internal sealed class Version1Program : IAsyncDisposable
 
     public Transcript Transcript { get; }
 
+    /// <summary>Completes when it has answered a <c>ping</c>.</summary>
+    public TaskCompletionSource Pinged { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     public void Send(string type, object members, string? listedAs = null)
     {
         var message = JsonSerializer.SerializeToNode(members)!;
         message["type"] = type;
+        if (type == "hello")
+            version = (int)message["protocol"]!;
         Transcript.Add($"program {listedAs ?? type}", JsonSerializer.SerializeToElement(message));
         byte[] line = [.. JsonSerializer.SerializeToUtf8Bytes(message), (byte)'\n'];
         lock (writing)
@@ -96,7 +102,13 @@ internal sealed class Version1Program : IAsyncDisposable
             Transcript.Add($"gateway {type}", message, "value", "traceparent");
         switch (type)
         {
+            case "ping" when version > 1:
+                Send("pong", new { });
+                Pinged.TrySetResult();
+                break;
             case "start":
+                if (version > 1)
+                    Send("started", new { scope = id });
                 _ = (scopes[id] = new ProgramScope(this, message)).RunAsync(agents);
                 break;
             case "call":

@@ -1,0 +1,3 @@
+# The fewest values for a trial.
+image: coordination:0.6.117
+trial: { enabled: true }
