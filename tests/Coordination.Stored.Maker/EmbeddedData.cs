@@ -9,12 +9,11 @@ internal static class EmbeddedData
 {
     public static async Task MakeAsync(string release, string checkout, string folder)
     {
-        foreach (var sdk in SdkProgram.Sdks)
+        foreach (var (name, sow) in SeparateWork.Of(release, checkout, "sqlite"))
         {
             var own = Place.New();
-            var stopped = await SdkSeeds.SowAsync(release, new SdkProgram(sdk, checkout), own.Database, broker: null);
-            stopped.Write(Path.Combine(folder, $"{sdk}-sqlite.json"));
-            await PackAsync(own, Path.Combine(folder, $"{sdk}-sqlite.db.gz"));
+            (await sow(own.Database, null)).Write(Path.Combine(folder, $"{name}.json"));
+            await PackAsync(own, Path.Combine(folder, $"{name}.db.gz"));
         }
 
         var place = Place.New();

@@ -19,14 +19,12 @@ internal static class ServerData
         management.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(rabbit.Amqp.UserInfo)));
 
         // These come first, because a dump has the roles of all the server's teams.
-        foreach (var sdk in SdkProgram.Sdks)
+        foreach (var (name, sow) in SeparateWork.Of(release, checkout, "postgres"))
         {
             var (own, broker) = (await postgres.NewDatabaseAsync(), await rabbit.NewVirtualHostAsync(default));
-            var stopped = await SdkSeeds.SowAsync(release, new SdkProgram(sdk, checkout), own, broker);
-            (stopped with { Queued = await QueuedAsync(broker, management, atLeast: []) }).Write(
-                Path.Combine(folder, $"{sdk}-postgres.json")
-            );
-            EmbeddedData.Pack(Encoding.UTF8.GetBytes(await DumpAsync(own)), Path.Combine(folder, $"{sdk}-postgres.sql.gz"));
+            var stopped = await sow(own, broker);
+            (stopped with { Queued = await QueuedAsync(broker, management, atLeast: []) }).Write(Path.Combine(folder, $"{name}.json"));
+            EmbeddedData.Pack(Encoding.UTF8.GetBytes(await DumpAsync(own)), Path.Combine(folder, $"{name}.sql.gz"));
         }
 
         var database = await postgres.NewDatabaseAsync();

@@ -1,8 +1,9 @@
+using System.Reflection;
 using Theater;
 
 namespace Coordination.Compatibility.Tests.Programs;
 
-/// <summary>The sources in <c>0.6</c> are part of this project.</summary>
+/// <summary>The sources in <c>0.6</c> are part of this project, and of a library that was compiled against that release.</summary>
 [Trait("kind", "compatibility")]
 public sealed class A_program_written_for_the_sixth_release : IDisposable
 {
@@ -23,4 +24,16 @@ public sealed class A_program_written_for_the_sixth_release : IDisposable
 
     [Fact]
     public async Task Compiles_and_does_what_it_did() => (await TheaterProgram.RunAsync(folder)).ShouldBe(Results);
+
+    [Fact]
+    public async Task Does_so_without_being_compiled_again()
+    {
+        var run = Assembly
+            .LoadFrom(Path.Combine(AppContext.BaseDirectory, "Theater.dll"))
+            .GetType(typeof(TheaterProgram).FullName!)!
+            .GetMethod(nameof(TheaterProgram.RunAsync))!
+            .CreateDelegate<Func<string, Task<IReadOnlyList<string>>>>();
+
+        (await run(folder)).ShouldBe(Results);
+    }
 }

@@ -5,6 +5,7 @@
 #   compile.sh ed37d79e 0.3 Newsroom
 #   compile.sh 2a51feb6 0.4 Helpdesk
 #   compile.sh 7c5bdb41 0.5 Travel
+#   compile.sh 3e538e05 0.6 Theater
 # COORDINATION_RELEASE_CHECKOUT may name a checkout of that commit with a finished Release build, which is then reused.
 set -eu
 [ $# -eq 3 ] || { echo "usage: compile.sh COMMIT FOLDER NAME" >&2; exit 64; }

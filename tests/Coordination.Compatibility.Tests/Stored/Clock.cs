@@ -59,7 +59,7 @@ internal static partial class Clock
         foreach (var text in Texts.Intersect(columns).Select(column => column.Split('.')))
             await RewriteAsync(database, connection, text[0], text[1], value => Moved(value, seconds));
         await BindAsync(database, connection);
-        if (database.Work.Waits.Count > 0 || database.Work.Sdk is not null)
+        if (database.Work is { Waits.Count: > 0 } or { Sdk: not null } or { Defaults: not null })
             await JournalClock.MoveAsync(database, connection, seconds);
         await connection.ExecuteAsync("COMMIT");
     }

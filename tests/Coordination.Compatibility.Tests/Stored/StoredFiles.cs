@@ -29,6 +29,8 @@ internal sealed class StoredFiles(string release)
                 StringComparer.Ordinal
             );
 
+    public bool Has(string name) => File.Exists(Path.Combine(Folder, name));
+
     public StoredWork Work(string name) => StoredWork.Read(Path.Combine(Folder, name));
 
     public byte[] Unpack(string name)

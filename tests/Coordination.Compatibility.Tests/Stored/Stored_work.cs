@@ -32,17 +32,43 @@ public abstract class Stored_work
     /// <summary>Releases with teams, child runs, stops and large bodies.</summary>
     public static TheoryData<string> SinceSecondRelease => StoredRelease.Where(release => release != StoredRelease.First);
 
-    /// <summary>Releases with budgets, backends, locks, records, schedules, messages and feeds.</summary>
-    public static TheoryData<string> SinceThirdRelease => StoredRelease.Where(release => release.HasWaits);
+    public static TheoryData<string> Newest => [StoredRelease.Newest.Name];
 
-    /// <summary>Releases without a spend ledger.</summary>
-    public static TheoryData<string> BeforeThirdRelease => StoredRelease.Where(release => !release.HasWaits);
+    /// <summary>The releases between the first and the newest, which only an extended suite opens.</summary>
+    public static TheoryData<string> Middle => StoredRelease.Where(release => release.IsMiddle);
+
+    /// <summary>Those of them with budgets, backends, locks, records, schedules, messages and feeds.</summary>
+    public static TheoryData<string> MiddleWithWaits => StoredRelease.Where(release => release is { IsMiddle: true, HasWaits: true });
+
+    /// <summary>Those of them without a spend ledger.</summary>
+    public static TheoryData<string> MiddleWithoutLedger => StoredRelease.Where(release => release is { IsMiddle: true, HasWaits: false });
 
     protected static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Theory]
-    [MemberData(nameof(Releases))]
-    public async Task Is_whole_when_it_is_opened(string release)
+    [Theory, MemberData(nameof(Newest))]
+    public Task Is_whole_when_it_is_opened(string release) => ShouldBeWholeAsync(release);
+
+    [Theory, MemberData(nameof(Newest)), Trait("tier", "smoke")]
+    public Task Comes_to_its_right_end(string release) => ShouldEndAsync(release);
+
+    [Theory, MemberData(nameof(Newest))]
+    public Task Keeps_its_wait_reasons_reservations_and_backend_state(string release) => ShouldKeepWaitingAsync(release);
+
+    [Theory, MemberData(nameof(Middle)), Trait("long", "wide")]
+    public Task Of_a_middle_release_is_whole_when_it_is_opened(string release) => ShouldBeWholeAsync(release);
+
+    [Theory, MemberData(nameof(Middle)), Trait("long", "wide")]
+    public Task Of_a_middle_release_comes_to_its_right_end(string release) => ShouldEndAsync(release);
+
+    [Theory, MemberData(nameof(MiddleWithWaits)), Trait("long", "wide")]
+    public Task Of_a_middle_release_keeps_its_wait_reasons_reservations_and_backend_state(string release) =>
+        ShouldKeepWaitingAsync(release);
+
+    [Theory, MemberData(nameof(MiddleWithoutLedger)), Trait("req", "REG-08"), Trait("long", "wide")]
+    public Task Of_a_middle_release_has_its_costs_in_the_ledger_with_those_that_a_released_worker_adds(string release) =>
+        ShouldHaveCostsAsync(release);
+
+    private protected async Task ShouldBeWholeAsync(string release)
     {
         await using var database = await LoadAsync(StoredRelease.Named(release));
         await MigrateAsync(database);
@@ -61,10 +87,7 @@ public abstract class Stored_work
             await ShouldHaveReplyAsync(today, database.Work, "large-completed");
     }
 
-    [Theory]
-    [MemberData(nameof(Releases))]
-    [Trait("tier", "smoke")]
-    public async Task Comes_to_its_right_end(string release)
+    private protected async Task ShouldEndAsync(string release)
     {
         await using var database = await LoadAsync(StoredRelease.Named(release));
         var work = database.Work;
@@ -118,11 +141,7 @@ public abstract class Stored_work
         await ShouldBeErasableAsync(today, database);
     }
 
-    [Theory]
-    [MemberData(nameof(BeforeThirdRelease))]
-    [Trait("req", "REG-08")]
-    [Trait("tier", "ci")]
-    public async Task Has_its_costs_in_the_ledger_with_those_that_a_released_worker_adds(string release)
+    private protected async Task ShouldHaveCostsAsync(string release)
     {
         await using var database = await LoadAsync(StoredRelease.Named(release));
         await Clock.MoveAsync(database, (long)(TimeProvider.System.GetUtcNow() - database.Work.StoppedAt - Away).TotalSeconds);
@@ -154,9 +173,7 @@ public abstract class Stored_work
         await host.StopAsync(Cancel);
     }
 
-    [Theory]
-    [MemberData(nameof(SinceThirdRelease))]
-    public async Task Keeps_its_wait_reasons_reservations_and_backend_state(string release)
+    private async Task ShouldKeepWaitingAsync(string release)
     {
         await using var database = await LoadAsync(StoredRelease.Named(release));
         // The data lies an hour ahead, so no wait or lease ends during the test.

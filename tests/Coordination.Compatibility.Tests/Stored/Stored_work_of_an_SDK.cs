@@ -7,14 +7,28 @@ public abstract class Stored_work_of_an_SDK
 {
     private static readonly string[] OrderCalls = ["stock", "price", "reserve", "card", "invoice", "plan", "discount", "summary", "ship"];
 
-    public static MatrixTheoryData<string, string> ReleasesAndSdks =>
-        new(StoredFiles.Releases.Where(name => StoredRelease.Named(name).HasSdks), SdkProgram.Sdks);
+    public static MatrixTheoryData<string, string> Newest => new([StoredRelease.Newest.Name], SdkProgram.Sdks);
+
+    public static MatrixTheoryData<string, string> Earlier =>
+        new(StoredFiles.Releases.Where(name => StoredRelease.Named(name) is { HasSdks: true, IsMiddle: true }), SdkProgram.Sdks);
 
     protected static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Theory]
-    [MemberData(nameof(ReleasesAndSdks))]
-    public async Task Ends_with_its_recorded_values_and_repeats_no_recorded_call(string release, string sdk)
+    [Theory, MemberData(nameof(Newest))]
+    public Task Ends_with_its_recorded_values_and_repeats_no_recorded_call(string release, string sdk) => ShouldEndAsync(release, sdk);
+
+    [Theory, MemberData(nameof(Newest))]
+    public Task Has_intact_journals_when_it_is_opened(string release, string sdk) => ShouldBeIntactAsync(release, sdk);
+
+    [Theory, MemberData(nameof(Earlier)), Trait("long", "wide")]
+    public Task Of_an_earlier_release_ends_with_its_recorded_values_and_repeats_no_recorded_call(string release, string sdk) =>
+        ShouldEndAsync(release, sdk);
+
+    [Theory, MemberData(nameof(Earlier)), Trait("long", "wide")]
+    public Task Of_an_earlier_release_has_intact_journals_when_it_is_opened(string release, string sdk) =>
+        ShouldBeIntactAsync(release, sdk);
+
+    private async Task ShouldEndAsync(string release, string sdk)
     {
         await using var database = await LoadAsync(StoredRelease.Named(release), sdk);
         var work = database.Work;
@@ -44,9 +58,7 @@ public abstract class Stored_work_of_an_SDK
         (await reader.FaultsAsync(Cancel)).ShouldBeEmpty();
     }
 
-    [Theory]
-    [MemberData(nameof(ReleasesAndSdks))]
-    public async Task Has_intact_journals_when_it_is_opened(string release, string sdk)
+    private async Task ShouldBeIntactAsync(string release, string sdk)
     {
         await using var database = await LoadAsync(StoredRelease.Named(release), sdk);
         await using var reader = new Continuation(database);
@@ -113,7 +125,7 @@ public sealed class Stored_work_of_an_SDK_on_SQLite : Stored_work_of_an_SDK
     private protected override SdkInstallation Open(StoredDatabase database) => new(((StoredSqlite)database).Place, broker: null);
 }
 
-[Trait("kind", "compatibility"), Trait("needs", "servers")]
+[Trait("kind", "compatibility"), Trait("needs", "servers"), Trait("long", "wide")]
 public sealed class Stored_work_of_an_SDK_on_servers : Stored_work_of_an_SDK
 {
     private protected override async Task<StoredDatabase> LoadAsync(StoredRelease release, string sdk) =>

@@ -7,9 +7,26 @@ namespace Coordination.Compatibility.Tests.Stored;
 [Trait("needs", "servers")]
 public sealed class Stored_work_on_servers : Stored_work
 {
-    [Theory]
-    [MemberData(nameof(Releases))]
-    public async Task Has_the_timestamp_columns_that_are_recognized_by_name_on_SQLite(string release)
+    public static TheoryData<string> Earlier => StoredRelease.Where(release => release != StoredRelease.Newest);
+
+    [Fact, Trait("long", "wide")]
+    public Task Of_the_first_release_is_whole_when_it_is_opened() => ShouldBeWholeAsync(StoredRelease.First.Name);
+
+    [Fact, Trait("long", "wide")]
+    public Task Of_the_first_release_comes_to_its_right_end() => ShouldEndAsync(StoredRelease.First.Name);
+
+    [Fact, Trait("req", "REG-08"), Trait("long", "wide")]
+    public Task Of_the_first_release_has_its_costs_in_the_ledger_with_those_that_a_released_worker_adds() =>
+        ShouldHaveCostsAsync(StoredRelease.First.Name);
+
+    [Theory, MemberData(nameof(Newest))]
+    public Task Has_the_timestamp_columns_that_are_recognized_by_name_on_SQLite(string release) => ShouldHaveTheSameMomentsAsync(release);
+
+    [Theory, MemberData(nameof(Earlier)), Trait("long", "wide")]
+    public Task Of_an_earlier_release_has_the_timestamp_columns_that_are_recognized_by_name_on_SQLite(string release) =>
+        ShouldHaveTheSameMomentsAsync(release);
+
+    private async Task ShouldHaveTheSameMomentsAsync(string release)
     {
         await using var postgres = await LoadAsync(StoredRelease.Named(release));
         await using var sqlite = new StoredSqlite(StoredRelease.Named(release));

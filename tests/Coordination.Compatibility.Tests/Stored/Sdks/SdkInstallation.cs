@@ -60,17 +60,25 @@ internal sealed class SdkInstallation : IAsyncDisposable
         variables = [.. variables, ("Coordination__Database", database)];
         if (broker is null)
         {
-            processes.Add(new([command, "dev", "--port", $"{new Uri(Url).Port}", "--", .. program], variables));
+            await StartAsync(
+                new ChildProcess([command, "dev", "--port", $"{new Uri(Url).Port}", "--", .. program], variables),
+                "Start a run:"
+            );
         }
         else
         {
             variables = [.. variables, ("Coordination__Broker", $"{broker}")];
             await ChildProcess.RunAsync([command, "migrate"], variables);
             processes.Add(new([command, "host", "--urls", Url], variables));
-            processes.Add(new([command, "gateway", "--", .. program], variables));
+            await StartAsync(new ChildProcess([command, "gateway", "--", .. program], variables), "Gateway started");
         }
-        var ready = broker is null ? "Start a run:" : "Gateway started";
-        await UntilAsync(() => Task.FromResult(processes[^1].Output.Contains(ready, StringComparison.Ordinal)), "the program to be served");
+    }
+
+    /// <summary>Takes over a process, and returns when it has printed <paramref name="ready"/>.</summary>
+    public Task StartAsync(ChildProcess process, string ready)
+    {
+        processes.Add(process);
+        return UntilAsync(() => Task.FromResult(process.Output.Contains(ready, StringComparison.Ordinal)), "the program to be served");
     }
 
     /// <summary>Returns the only open question of a run and its child runs, once there is one.</summary>

@@ -15,9 +15,9 @@ internal sealed class Warehouse : IAsyncDisposable
 {
     private readonly ConcurrentQueue<string> log;
     private readonly WebApplication app;
-    private readonly string? held;
+    private readonly string[] held;
 
-    private Warehouse(IEnumerable<string> calls, string? held)
+    private Warehouse(IEnumerable<string> calls, string[] held)
     {
         (log, this.held) = (new(calls), held);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -30,6 +30,9 @@ internal sealed class Warehouse : IAsyncDisposable
 
     public string Url => app.Urls.First();
 
+    /// <summary>A call that it refuses besides every <c>card</c>, as <c>CASE CALL</c>.</summary>
+    public string? Refused { get; set; }
+
     /// <summary>Lines of a case, a call and its answer, as in a <see cref="CallLog"/>.</summary>
     public IReadOnlyList<string> Calls => [.. log];
 
@@ -37,8 +40,8 @@ internal sealed class Warehouse : IAsyncDisposable
     public (string Name, string Value)[] Variables => [("WAREHOUSE_URL", Url), ("COORDINATION_MODEL_SHOP_URL", $"{Url}/v1")];
 
     /// <param name="calls">The calls that it has had before.</param>
-    /// <param name="held">The name of a call that gets no answer.</param>
-    public static async Task<Warehouse> StartAsync(IEnumerable<string> calls, string? held = null)
+    /// <param name="held">The calls that get no answer, each as <c>CALL</c> or <c>CASE CALL</c>.</param>
+    public static async Task<Warehouse> StartAsync(IEnumerable<string> calls, params string[] held)
     {
         var warehouse = new Warehouse(calls, held);
         await warehouse.app.StartAsync();
@@ -54,12 +57,13 @@ internal sealed class Warehouse : IAsyncDisposable
     {
         using var body = new StreamReader(request.Body);
         var answer = Add(name, call, request.Headers["Idempotency-Key"].FirstOrDefault(), await body.ReadToEndAsync(aborted));
-        if (call == held)
+        if (held.Contains(call) || held.Contains($"{name} {call}"))
             await Task.Delay(Timeout.Infinite, aborted);
-        return Results.Text(answer, statusCode: call == "card" ? StatusCodes.Status402PaymentRequired : StatusCodes.Status200OK);
+        var isRefused = call == "card" || Refused == $"{name} {call}";
+        return Results.Text(answer, statusCode: isRefused ? StatusCodes.Status402PaymentRequired : StatusCodes.Status200OK);
     }
 
-    /// <summary>Answers in the format of OpenAI's Chat Completions. The last message of the user is the name of the case.</summary>
+    /// <summary>Answers in the format of OpenAI's Chat Completions. The last message of the user is the name of the case. A reply ends with the URLs of all images.</summary>
     private IResult Complete(JsonElement request)
     {
         var last = request.GetProperty("messages").EnumerateArray().Last(message => message.GetProperty("role").ValueEquals("user"));
@@ -94,7 +98,7 @@ internal sealed class Warehouse : IAsyncDisposable
                     },
                 },
             }
-            : new { role = "assistant", content = Add(name, "reply") };
+            : new { role = "assistant", content = Add(name, "reply", text: string.Join(' ', ImagesOf(request))) };
         var choice = new
         {
             index = 0,
@@ -103,6 +107,12 @@ internal sealed class Warehouse : IAsyncDisposable
         };
         return Results.Text(Completion("chat.completion", choice), "application/json");
     }
+
+    private static IEnumerable<string?> ImagesOf(JsonElement request) =>
+        from message in request.GetProperty("messages").EnumerateArray()
+        where message.TryGetProperty("content", out var content) && content.ValueKind == JsonValueKind.Array
+        from part in message.GetProperty("content").EnumerateArray()
+        select part.GetProperty("image_url").GetProperty("url").GetString();
 
     private static string Completion(string kind, object choice) =>
         JsonSerializer.Serialize(

@@ -39,6 +39,9 @@ internal sealed record StoredWork
     /// <summary>The SDK whose program made all of this work; null: the agents were in C#.</summary>
     public string? Sdk { get; init; }
 
+    /// <summary>The release whose defaults the program named; null: it named none.</summary>
+    public string? Defaults { get; init; }
+
     /// <summary>The lines of the <see cref="CallLog"/>.</summary>
     public IReadOnlyList<string> Calls { get; init; } = [];
 
