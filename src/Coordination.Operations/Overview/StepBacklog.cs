@@ -47,7 +47,7 @@ internal static class StepBacklog
                         row.Text("agent"),
                         row.Bool("compensating"),
                         PlainContract(row.TextOrNull("contract")),
-                        Workers.StepDefaults.Unmarked(row.Text("definition"))
+                        Workers.DefinitionMarks.Unmarked(row.Text("definition"))
                     ),
                     row.Long("steps")
                 ),

@@ -85,7 +85,7 @@ internal sealed class StepPredictor(IServiceProvider services)
         var definitions = step.Journal.Select(line => line.Definition).OfType<string>().Distinct(StringComparer.Ordinal).ToList();
         if (versions.Find(version => !definitions.Except(version.Definitions, StringComparer.Ordinal).Any()) is not { } agent)
         {
-            var names = definitions.Select(HistoryWriter.WithoutSuffix).Distinct(StringComparer.Ordinal);
+            var names = definitions.Select(DefinitionMarks.WithoutHistory).Distinct(StringComparer.Ordinal);
             return Lacking(step.AgentType, versions.Count == 0 ? $"contract {step.Contract}" : $"definition {string.Join(" and ", names)}");
         }
 

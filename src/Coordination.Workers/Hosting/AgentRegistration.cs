@@ -17,15 +17,15 @@ internal sealed partial class AgentRegistration : IClaimTaker
     private IEnumerable<string> CleanUpContracts =>
         Adapter.CleansUp ? Options.ContinuesFrom.Where(BodyContract.IsId).Prepend(Contract).Select(CleanUpContract.Of) : [];
 
-    public IEnumerable<string> Definitions => StepDefaults.Spellings(ContinuedDefinitions.Prepend(JournaledDefinition), KnownDefaults);
+    public IEnumerable<string> Definitions => DefinitionMarks.Spellings(ContinuedDefinitions.Prepend(JournaledDefinition), KnownDefaults);
 
     /// <summary>The definition that the agent writes into journals.</summary>
-    public string JournaledDefinition => Options.Contained ? Definition + StepDefaults.ContainedMark : Definition;
+    public string JournaledDefinition => Options.Contained ? DefinitionMarks.Contained(Definition) : Definition;
 
     /// <summary>The other definitions whose steps it completes. A contained agent also takes those that began before it was contained.</summary>
     public IReadOnlyCollection<string> ContinuedDefinitions =>
         Options.Contained
-            ? [Definition, .. Options.ContinuesFrom, .. Options.ContinuesFrom.Select(older => older + StepDefaults.ContainedMark)]
+            ? [Definition, .. Options.ContinuesFrom, .. Options.ContinuesFrom.Select(DefinitionMarks.Contained)]
             : [.. Options.ContinuesFrom];
 
     /// <summary>The defaults whose steps the agent can resume. A program with an older SDK knows fewer than its gateway.</summary>

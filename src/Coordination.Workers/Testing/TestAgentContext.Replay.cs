@@ -121,7 +121,7 @@ public sealed partial class TestAgentContext
         var definition =
             defaults is null || defaults == ReleaseDefaults.Original
                 ? TestDefinition
-                : StepDefaults.Marked(TestDefinition, defaults) + HistoryWriter.DefinitionSuffix;
+                : DefinitionMarks.WithHistory(TestDefinition, defaults);
         var all = step.Journal.Select(line => line.ToRecord(run.RunId, step.Id, definition)).ToList();
         var lastWriter = all is [.., var last] && last.Attempt == step.Attempt ? (last.Attempt, last.Epoch) : default;
         var records = all.FindAll(record =>
@@ -172,7 +172,7 @@ public sealed partial class TestAgentContext
 
     /// <summary>Returns null if the step has no journal.</summary>
     private static ReleaseDefaults? DefaultsOf(StepRecording step) =>
-        StepDefaults.ReleaseOf(step.Journal.Select(line => line.Definition)) is not { } release
+        DefinitionMarks.ReleaseOf(step.Journal.Select(line => line.Definition)) is not { } release
             ? null
             : ReleaseDefaults.Find(release)
                 ?? throw new InvalidDataException($"has a step that began under the defaults {release}. Replay it with that release.");

@@ -104,7 +104,7 @@ internal sealed class FactGate(EffectSession session)
             session.Journal.Decision(JournalKind.StoppedCallTool, StoppedCall.Describe(name, stop.Asks, stop.Reason!)) with
             {
                 ArgsHash = intent.ArgsHash,
-                Definition = session.Settings.Definition + StepDefaults.StoppedCallMark,
+                Definition = DefinitionMarks.WithStoppedCall(session.Settings.Definition),
             }
         );
     }

@@ -47,7 +47,7 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
         if (records.Count > 0)
         {
             RequireDefinitionsOf(records);
-            journal.Defaults = ReleaseDefaults.Find(StepDefaults.ReleaseOf(DefinitionsOf(records))!) ?? ReleaseDefaults.Original;
+            journal.Defaults = ReleaseDefaults.Find(DefinitionMarks.ReleaseOf(DefinitionsOf(records))!) ?? ReleaseDefaults.Original;
         }
 
         lock (gate)
@@ -86,15 +86,11 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
     /// <exception cref="SuspendSignal">This worker cannot continue a definition that has written one of the records.</exception>
     public void RequireDefinitionsOf(IReadOnlyList<JournalRecord> records)
     {
-        var known = StepDefaults.Spellings([settings.Definition, .. settings.ContinuesFrom], settings.KnownDefaults).ToList();
-        if (DefinitionsOf(records).FirstOrDefault(definition => !CanContinue(definition)) is { } other)
+        var known = DefinitionMarks.Spellings([settings.Definition, .. settings.ContinuesFrom], settings.KnownDefaults).ToList();
+        if (DefinitionsOf(records).FirstOrDefault(definition => !DefinitionMarks.IsAmong(definition, known)) is { } other)
         {
-            throw new SuspendSignal(new Wait.CompatibleWorker(null, HistoryWriter.WithoutSuffix(other)));
+            throw new SuspendSignal(new Wait.CompatibleWorker(null, DefinitionMarks.WithoutHistory(other)));
         }
-
-        bool CanContinue(string definition) =>
-            known.Contains(definition)
-            || (HistoryWriter.WithoutSuffix(definition) is var plain && plain != definition && CanContinue(plain));
     }
 
     private static IEnumerable<string> DefinitionsOf(IEnumerable<JournalRecord> records) =>

@@ -14,9 +14,6 @@ internal sealed class HistoryWriter(
     string markedDefinition
 )
 {
-    /// <summary>Ends the definition in the records of a step with a history. A worker that does not know it leaves the step to another.</summary>
-    public const string DefinitionSuffix = "~history";
-
     /// <summary>Larger entries get a record of their own, because the journal stores a call's large result by reference.</summary>
     private const int MaxBytesInIntent = 64 * 1024;
 
@@ -31,11 +28,7 @@ internal sealed class HistoryWriter(
     private int stored;
 
     /// <summary>Whether the record shows that its step has a history. An export has no definitions.</summary>
-    public static bool HasHistory(JournalRecord record) =>
-        IsHistory(record) || record.Definition?.EndsWith(DefinitionSuffix, StringComparison.Ordinal) is true;
-
-    public static string WithoutSuffix(string definition) =>
-        definition.EndsWith(DefinitionSuffix, StringComparison.Ordinal) ? definition[..^DefinitionSuffix.Length] : definition;
+    public static bool HasHistory(JournalRecord record) => IsHistory(record) || DefinitionMarks.HasHistory(record.Definition);
 
     /// <summary>Whether the record's result is a part of the history. An intent has no result of its own.</summary>
     public static bool IsHistory(JournalRecord record) =>

@@ -30,7 +30,7 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
     public bool HasStrictChecks => settings.StrictChecks ?? Defaults.StrictChecks;
 
     /// <summary>The definition that keeps away the workers which do not know histories, or the step's defaults.</summary>
-    private string MarkedDefinition => StepDefaults.Marked(settings.Definition, Defaults) + HistoryWriter.DefinitionSuffix;
+    private string MarkedDefinition => DefinitionMarks.WithHistory(settings.Definition, Defaults);
 
     /// <summary>Stores the scheduler's history with every append from now on, unless the step was begun without one.</summary>
     public void Use(StepScheduler scheduler, ReplayPolicy policy) =>
