@@ -56,7 +56,7 @@ internal static class UiMessage
             else if (part.Tool is { } tool && chat.ShowsTool(tool.Name))
                 yield return OfTool($"tool-{index}", tool, hasEnded);
         }
-        foreach (var values in records.GroupBy(ShownState.NameIn, StringComparer.Ordinal))
+        foreach (var values in records.GroupBy(JournalKind.ShownNameIn, StringComparer.Ordinal))
         {
             if (values.Key is { } name && chat.ShowsData(name) && UntrustedJson.Parse(values.Last().Result) is { } value)
                 yield return new UiPart.Data($"data-{name}", name, value.GetRawText());

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Coordination.Persistence;
 
 namespace Coordination.Client;
 
@@ -61,6 +62,9 @@ internal static class BudgetRules
             : null;
 
     public static string[] Split(string? ids) => ids?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
+
+    /// <summary>A condition on a row of <c>run</c>: a compensation or a clean-up has caused that run.</summary>
+    public static Sql IsOfReversal(string run) => Sql.Raw($"(' ' || COALESCE({run}.budgets, '') || ' ') LIKE '% {Compensation} %'");
 
     /// <summary>The ids of all budgets that would cover a call, whether or not they exist.</summary>
     public static IEnumerable<string> Covering(string? ofRun, string agentType, string? team) =>

@@ -43,16 +43,16 @@ internal sealed class AdmittedCalls(IUnitOfWorkFactory units, StopStore stops)
     /// <summary>Returns the admitted, unfinished calls in a scope, for claims that have an owner, even one that has crashed.</summary>
     public async Task<IReadOnlyList<CallUnderWay>> CallsAsync(string scope, CancellationToken cancellationToken)
     {
-        var (intent, outcome) = (Sql.Raw(JournalKind.Intent), Sql.Raw(JournalKind.Outcome));
+        var (intent, outcome) = (JournalKind.InSql.IntentKind, JournalKind.InSql.OutcomeKind);
         var owners = StopScopes.IsOwner(scope) ? await stops.OwnersAsync(cancellationToken) : null;
         var calls = await units.QueryAsync(
             $"""
             SELECT c.tenant, c.agent_type, c.envelope, j.run_id, j.step_id, j.tool, j.effect_key, j.at, j.worker,
-              CASE WHEN j.tool LIKE 'model@%' THEN j.args END AS args
+              CASE WHEN {JournalKind.InSql.HasModelTool} THEN j.args END AS args
             FROM coordination.step_claim AS c
-            JOIN coordination.effect_journal AS j ON j.run_id = c.run_id AND j.step_id = c.step_id AND j.kind = '{intent}'
+            JOIN coordination.effect_journal AS j ON j.run_id = c.run_id AND j.step_id = c.step_id AND j.kind = {intent}
             WHERE c.state = 'open' AND c.owner IS NOT NULL AND NOT EXISTS (SELECT 1 FROM coordination.effect_journal AS o
-              WHERE o.run_id = j.run_id AND o.effect_key = j.effect_key AND o.kind = '{outcome}' AND o.seq > j.seq)
+              WHERE o.run_id = j.run_id AND o.effect_key = j.effect_key AND o.kind = {outcome} AND o.seq > j.seq)
             ORDER BY j.at
             """,
             row =>

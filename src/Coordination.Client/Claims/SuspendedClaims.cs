@@ -19,7 +19,7 @@ internal sealed class SuspendedClaims(IUnitOfWorkFactory units)
                 AND ((SELECT 1 FROM coordination.run_message m
                       WHERE m.run_id = c.run_id AND m.read_at IS NULL AND m.sent_at > c.claimed_at
                         AND EXISTS (SELECT 1 FROM coordination.effect_journal j
-                          WHERE j.run_id = c.run_id AND j.step_id = c.step_id AND j.tool = {MessageTake.WaitPrefix} || m.name) LIMIT 1) = 1
+                          WHERE j.run_id = c.run_id AND j.step_id = c.step_id AND {JournalKind.InSql.WaitsFor("m.name")}) LIMIT 1) = 1
                   OR (SELECT 1 FROM coordination.run_child k JOIN coordination.run r ON r.run_id = k.run_id
                       WHERE k.parent_run_id = c.run_id AND r.parent_step_id = c.step_id AND r.parent_call IS NOT NULL
                         AND r.ended_at > c.claimed_at LIMIT 1) = 1)

@@ -35,7 +35,7 @@ internal abstract record WakeKey
             this switch
             {
                 Step step => Steps(step.RunId, $"step_id = {step.StepId}"),
-                Message message => Waiting(message.RunId, MessageTake.WaitPrefix + message.Name),
+                Message message => Waiting(message.RunId, JournalKind.MessageWaitTool(message.Name)),
                 Stop { Scope: null } => Unstopped(limit),
                 _ => throw new InvalidOperationException($"{this} has no wake-up of its own."),
             }

@@ -48,20 +48,13 @@ internal static class JournalErasure
     private static JournalRecord WithoutContent(JournalRecord record) =>
         record with
         {
-            // The name of a checkpoint or a message follows the colon, and an agent may have built it from its input.
-            Tool = record is { Key: null, Tool: { } tool } && tool.Split(':') is [var kind, _, ..] ? $"{kind}:{Erased.Text}" : record.Tool,
+            Tool = JournalKind.ErasedTool(record),
             ArgsHash = null,
             Args =
-                IsModelCall(record) && ModelAddress.In(record.Args) is { } model
+                JournalKind.IsModelRequest(record) && ModelAddress.In(record.Args) is { } model
                     ? JsonSerializer.SerializeToUtf8Bytes(model.ToJson())
                     : null,
             Result = null,
-            Detail = Array.Find(
-                [CostNotes.AtLeast, CostNotes.About],
-                note => record.Detail?.Contains(note, StringComparison.Ordinal) is true
-            ),
+            Detail = JournalKind.ErasedDetail(record.Detail),
         };
-
-    private static bool IsModelCall(JournalRecord record) =>
-        record is { Class: "pure", Args: not null, Tool: { } tool } && tool.StartsWith("model@", StringComparison.Ordinal);
 }

@@ -8,9 +8,6 @@ namespace Coordination.Client;
 /// <param name="Tool">Null for a detached run.</param>
 internal sealed record RunAct(Guid RunId, string? StepId, string? Tool)
 {
-    /// <summary>Precedes the name of an effect in the name of its declared undo.</summary>
-    public const string UndoPrefix = "undo-";
-
     /// <summary>Null for a team, which learns only the steps and tools of other teams' effects.</summary>
     public string? Key { get; init; }
 
@@ -34,12 +31,7 @@ internal sealed record RunAct(Guid RunId, string? StepId, string? Tool)
     public bool IsReversal => Reverses is not null;
 
     /// <summary>The key of the effect that this call of a declared undo has reversed; null for any other act.</summary>
-    public string? UndoneKey =>
-        this is { IsReversal: true, IsInDoubt: false }
-        && Tool?.StartsWith(UndoPrefix, StringComparison.Ordinal) is true
-        && Scope?.Split('"') is ["key=", var key, ""]
-            ? key
-            : null;
+    public string? UndoneKey => this is { IsReversal: true, IsInDoubt: false } ? JournalKind.UndoneKey(Tool, Scope) : null;
 
     /// <summary>Words the act as the account of a run lists it.</summary>
     public string Describe(Guid accountOf)
@@ -117,10 +109,6 @@ internal sealed class RunAccount
         Func<Sql, Func<Row, RunAct>, Task<IReadOnlyList<RunAct>>> query
     ) => new(runId, await query(Query(dialect, runId), Read));
 
-    /// <summary>A condition on a row of <c>run</c>: a compensation or a clean-up has caused that run.</summary>
-    public static Sql IsOfReversal(string run) =>
-        Sql.Raw($"(' ' || COALESCE({run}.budgets, '') || ' ') LIKE '% {BudgetRules.Compensation} %'");
-
     /// <summary>Whether a clean-up or a compensation may have reversed a standing effect.</summary>
     public bool MayBeReversed(RunAct act) =>
         act.IsCleanedUp || Reversals.Any(reversal => act.Path.StartsWith(reversal.Reverses!, StringComparison.Ordinal));
@@ -137,12 +125,13 @@ internal sealed class RunAccount
         }
 
         Sql hasEvent = $"EXISTS (SELECT 1 FROM run_history h WHERE h.run_id = e.run_id AND h.step_id = e.step_id AND h.type";
+        Sql beginsReversal = $"{BudgetRules.IsOfReversal("r")} AND NOT {BudgetRules.IsOfReversal("p")}";
         return $"""
             WITH RECURSIVE tree (id, path, reverses) AS (
                 SELECT {runId}, '', NULL
                 UNION ALL
                 SELECT r.run_id, t.path || t.id || ':' || r.parent_step_id || '/', COALESCE(t.reverses,
-                    CASE WHEN {IsOfReversal("r")} AND NOT {IsOfReversal("p")} THEN t.path || t.id || ':' || r.parent_step_id || '/' END)
+                    CASE WHEN {beginsReversal} THEN t.path || t.id || ':' || r.parent_step_id || '/' END)
                 FROM tree t JOIN run_child c ON c.parent_run_id = t.id JOIN run r ON r.run_id = c.run_id LEFT JOIN run p ON p.run_id = t.id
                 WHERE r.run_id <> {runId})
             SELECT * FROM (

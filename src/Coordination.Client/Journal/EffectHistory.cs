@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using Coordination.Contracts;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
@@ -101,16 +100,10 @@ internal sealed record EffectState
 /// <summary>Derives the states of effects from a step's journal. Pure.</summary>
 internal static class EffectHistory
 {
-    /// <summary>The detail of a call that our own shutdown or cancellation ended. It does not count as a failure of the target.</summary>
-    public const string Interrupted = "The call was interrupted by a shutdown or a cancellation.";
-
-    /// <summary>The detail of the record that reopens a failed reversal.</summary>
-    public const string Reopened = "The call had failed, and an operator requested the compensation again.";
-
     public static Dictionary<string, EffectState> Of(IEnumerable<JournalRecord> records)
     {
         var states = new Dictionary<string, EffectState>(StringComparer.Ordinal);
-        foreach (var record in records.Where(record => record.Key is not null && record.Kind != JournalKind.Decision))
+        foreach (var record in records.Where(JournalKind.IsOfEffect))
         {
             states[record.Key!] = Next(states.GetValueOrDefault(record.Key!), record);
         }
@@ -155,7 +148,7 @@ internal static class EffectHistory
         var failed =
             record.Kind == JournalKind.Outcome
             && status is EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.Unknown
-            && record is not { Code: ReasonCode.Cancelled, Detail: Interrupted };
+            && !JournalKind.IsInterrupted(record.Code, record.Detail);
         return state with
         {
             Status = status,
@@ -164,7 +157,7 @@ internal static class EffectHistory
             EndedAt = record.At,
             DoubtfulAt =
                 status == EffectStatus.NotDone ? null : state.DoubtfulAt ?? (status == EffectStatus.Unknown ? state.CalledAt : null),
-            MayChange = state.MayChange || record is { Kind: JournalKind.Signal, Detail: Reopened },
+            MayChange = state.MayChange || JournalKind.IsReopening(record),
             Result = record.Result,
             Elsewhere = record.Elsewhere,
             Code = record.Code ?? (status == EffectStatus.NotDone && record.Kind == JournalKind.Outcome ? state.Code : null),

@@ -1,57 +1,5 @@
 namespace Coordination.Client;
 
-/// <summary>The kinds of journal records.</summary>
-internal static class JournalKind
-{
-    /// <summary>A call is about to be made.</summary>
-    public const string Intent = "intent";
-
-    /// <summary>How a call ended.</summary>
-    public const string Outcome = "outcome";
-
-    /// <summary>A value that the agent took from its context (time, id, random number), or a refusal or acceptance that it received.</summary>
-    public const string Decision = "decision";
-
-    /// <summary>The manual resolution of an effect in doubt.</summary>
-    public const string Signal = "signal";
-
-    /// <summary>The tool of the decisions that hold the history of a step.</summary>
-    public const string HistoryTool = "history";
-
-    /// <summary>The tool of a decision that reports a difference with which a replay went on.</summary>
-    public const string DivergenceTool = "divergence";
-
-    /// <summary>The tool of a decision which says that the step has acted after it caught a failure.</summary>
-    public const string FallbackTool = "fallback";
-
-    /// <summary>The tool of a decision whose result is the user's message of a turn, as the agent had worded it before an act.</summary>
-    public const string TurnMessageTool = "turn-message";
-
-    /// <summary>The tool of a decision with an excerpt of the arguments of a turn's submission, ballot or message, under the hash that its request has.</summary>
-    public const string TurnCommandTool = "turn-command";
-
-    /// <summary>The tool of a decision that describes an ended child run of a turn, which the turn's messages may not show.</summary>
-    public const string TurnChildTool = "turn-child";
-
-    /// <summary>The tool of a decision that a compensation's child run has started or has failed.</summary>
-    public const string ReversingChildTool = "reversing-child";
-
-    /// <summary>The tool of a decision that reports what strict checks would have refused.</summary>
-    public const string WarningTool = "warning";
-
-    /// <summary>The tool of a decision that reports a call which no trusted fact has permitted.</summary>
-    public const string StoppedCallTool = "stopped-call";
-
-    /// <summary>Says that the step's clean-up is the undoing of its effects, which a pivot prevents.</summary>
-    public const string UndoesTool = "undoes";
-
-    /// <summary>The tool of a decision that says that the step has a clean-up. Its detail is the agent's contract.</summary>
-    public const string CleanUpTool = "clean-up";
-
-    /// <summary>The tool of a clean-up's decision that says how many records of the step's journal it has read.</summary>
-    public const string CleanUpInputTool = "clean-up-input";
-}
-
 /// <summary>One record of a run's journal. It is immutable, is kept for the retention period, and is hash-chained to its predecessor.</summary>
 internal sealed record JournalRecord
 {

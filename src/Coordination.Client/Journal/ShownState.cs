@@ -6,7 +6,6 @@ namespace Coordination.Client;
 /// <summary>The values that agents show. Each is a decision in the run's journal, and the last one of a name counts.</summary>
 internal static class ShownState
 {
-    public const string Prefix = "shown:";
     public const int MaxNameLength = 100;
     public const int MaxBytes = 64 * 1024;
 
@@ -15,15 +14,6 @@ internal static class ShownState
 
     /// <summary>Whether a value can have this name. The databases cannot store every character.</summary>
     public static bool IsName(string? name) => !string.IsNullOrWhiteSpace(name) && Text.Bounded(name, MaxNameLength) == name;
-
-    public static string ToolOf(string name) => Prefix + name;
-
-    /// <summary>Returns the name of the record's shown value; null if it has none, or if it has been erased.</summary>
-    public static string? NameIn(JournalRecord record) =>
-        record is { Kind: JournalKind.Decision, Key: null, Result: not null, Tool: { } tool }
-        && tool.StartsWith(Prefix, StringComparison.Ordinal)
-            ? tool[Prefix.Length..]
-            : null;
 
     /// <summary>Returns the default if nothing was shown, or if null was.</summary>
     public static T? Read<T>(JsonElement? shown) =>
@@ -40,7 +30,7 @@ internal static class ShownState
         }
 
         var query = units.Dialect.IsSqlite
-            ? OnSqlite(runId, ToolOf(name))
+            ? OnSqlite(runId, JournalKind.ShownTool(name))
             : $"SELECT result FROM coordination.run_state({runId}, {name}) AS result WHERE result IS NOT NULL";
         return await units.QueryAsync(query, row => row.Bytes("result"), cancellationToken) is [var json] ? JsonElement.Parse(json) : null;
     }
@@ -51,7 +41,7 @@ internal static class ShownState
             WHERE run_id = COALESCE(
                     (SELECT run_id FROM run WHERE run_id = {runId}),
                     (SELECT r.run_id FROM run_join j JOIN run r ON r.run_id = j.joined_run_id WHERE j.run_id = {runId}))
-                AND kind = 'decision' AND effect_key IS NULL AND tool = {tool} AND result IS NOT NULL
+                AND kind = {JournalKind.InSql.DecisionKind} AND effect_key IS NULL AND tool = {tool} AND result IS NOT NULL
             ORDER BY seq DESC LIMIT 1
             """;
 }

@@ -46,7 +46,7 @@ internal sealed class JournaledPrompts
 
     /// <summary>Reads the next record. Returns its prompt, or null if it is not the intent of a model call.</summary>
     public JournaledPrompt? Add(JournalRecord record) =>
-        record is { Kind: JournalKind.Intent, Key: { } key, Tool: { } tool } && StopScopes.IsModelCall(tool)
+        record is { Kind: JournalKind.Intent, Key: { } key, Tool: { } tool } && JournalKind.IsModelCall(tool)
             ? byKey[key] = Read(record.Args)
             : null;
 

@@ -40,13 +40,13 @@ internal sealed partial class AnsweringModels(IUnitOfWorkFactory units, TimeProv
             FROM (SELECT run_id, effect_key FROM (SELECT run_id, effect_key, model FROM coordination.effect_journal ORDER BY run_id DESC, seq DESC
               LIMIT {KnownNames.RecentRows:literal}) AS j WHERE model = {name} LIMIT {MaxAnswers:literal}) AS o
             JOIN coordination.effect_journal AS i ON i.run_id = o.run_id AND i.effect_key = o.effect_key
-              AND i.kind = '{Sql.Raw(JournalKind.Intent)}'
+              AND i.kind = {JournalKind.InSql.IntentKind}
             """,
             row => ModelAddress.In(row.Bytes("address"))?.Names.FirstOrDefault(),
             cancellationToken
         );
         // A client that names neither model nor provider cannot be told from any other.
-        var scopes = requests.Select(requested => requested is null ? StopScopes.Tool(StopScopes.Models) : StopScopes.Model(requested));
+        var scopes = requests.Select(requested => requested is null ? StopScopes.Tool(JournalKind.ModelName) : StopScopes.Model(requested));
         // A worker of another team, or one that starts later, may find no such response in the journal.
         return Undated(name) is { } undated ? scopes.Append(StopScopes.Model(undated)) : scopes;
     }

@@ -75,9 +75,9 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
                         .SelectMany(server => server.Tools.Keys.Select(tool => McpToolName.Of(server.Name, tool)))
                 )
                 .Concat(called)
-                .Concat(await InJournalAsync($"tool", $"kind = '{Sql.Raw(JournalKind.Outcome)}'", cancellationToken))
+                .Concat(await InJournalAsync($"tool", $"kind = {JournalKind.InSql.OutcomeKind}", cancellationToken))
                 .SelectMany(StopScopes.NamesOfTool)
-                .Append(StopScopes.Models)
+                .Append(JournalKind.ModelName)
                 .Distinct(StringComparer.Ordinal),
         ];
     }
@@ -88,7 +88,7 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
             $"""
             SELECT DISTINCT substr(args, 1, {ModelAddress.MaxBytes:literal}) AS address
             FROM (SELECT kind, tool, args FROM coordination.effect_journal ORDER BY run_id DESC, seq DESC LIMIT {RecentRows:literal}) AS j
-            WHERE kind = '{Sql.Raw(JournalKind.Intent)}' AND tool LIKE '{Sql.Raw(StopScopes.Models)}@%' AND args IS NOT NULL
+            WHERE kind = {JournalKind.InSql.IntentKind} AND {JournalKind.InSql.HasModelTool} AND args IS NOT NULL
             """,
             row => row.Bytes("address"),
             cancellationToken

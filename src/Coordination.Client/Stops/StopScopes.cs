@@ -8,9 +8,6 @@ internal static class StopScopes
     private const string ToolPrefix = "tool:";
     private const string ModelPrefix = "model:";
 
-    /// <summary>The tool name under which model calls are journaled.</summary>
-    public const string Models = "model";
-
     public static string Tenant(string tenant) => $"tenant:{tenant}";
 
     public static string Agent(string agentType) => $"agent:{agentType}";
@@ -23,17 +20,7 @@ internal static class StopScopes
     public static string Owner(string owner) => OwnerPrefix + InOneLine(owner);
 
     /// <summary>Returns a tool's scope from its name or id: <c>refund</c> and <c>refund@2</c> have the same scope.</summary>
-    public static string Tool(string tool) => ToolPrefix + InOneLine(NameOfTool(tool));
-
-    public static string NameOfTool(string tool)
-    {
-        while (tool.LastIndexOf('@') is > 0 and var at && at < tool.Length - 1 && tool.AsSpan(at + 1).IndexOfAnyExceptInRange('0', '9') < 0)
-        {
-            tool = tool[..at];
-        }
-
-        return tool;
-    }
+    public static string Tool(string tool) => ToolPrefix + InOneLine(JournalKind.NameOfTool(tool));
 
     public static string Model(string model) => ModelPrefix + InOneLine(model);
 
@@ -45,13 +32,14 @@ internal static class StopScopes
     /// <param name="tool">The tool's name or id.</param>
     /// <param name="args">The call's arguments. For a model call they contain its <see cref="ModelAddress"/>.</param>
     public static string OfCall(string tool, byte[]? args) =>
-        Lines([.. NamesOfTool(tool).Select(Tool), .. IsModelCall(tool) ? ModelAddress.In(args)?.Names.Select(Model) ?? [] : []]);
+        Lines([
+            .. NamesOfTool(tool).Select(Tool),
+            .. JournalKind.IsModelCall(tool) ? ModelAddress.In(args)?.Names.Select(Model) ?? [] : [],
+        ]);
 
     /// <summary>Returns the names by which a stop covers a tool. <c>mcp:SERVER</c> covers all tools of that server.</summary>
     public static string[] NamesOfTool(string tool) =>
-        McpToolName.ServerOf(tool) is { } server ? [NameOfTool(tool), $"mcp:{server}"] : [NameOfTool(tool)];
-
-    public static bool IsModelCall(string? tool) => tool is not null && NameOfTool(tool) == Models;
+        McpToolName.ServerOf(tool) is { } server ? [JournalKind.NameOfTool(tool), $"mcp:{server}"] : [JournalKind.NameOfTool(tool)];
 
     /// <summary>Returns the model name in a model scope, or null for any other scope.</summary>
     public static string? ModelIn(string scope) =>

@@ -6,9 +6,6 @@ namespace Coordination.Gateway;
 /// </summary>
 internal sealed class UnrecordedWork(EffectSession session)
 {
-    /// <summary>Begins the warning about work that a replay does not reach. The journal stores it, so it must not change.</summary>
-    private const string Lost = "A replay loses state: ";
-
     private string? first;
 
     /// <summary>Notes work that every execution does.</summary>
@@ -23,15 +20,12 @@ internal sealed class UnrecordedWork(EffectSession session)
     }
 
     /// <summary>Notes that a function has changed the state of the agent.</summary>
-    public void Changed(string problem) => Repeated(Lost + problem);
+    public void Changed(string problem) => Repeated(JournalKind.LostState(problem));
 
     /// <exception cref="PermanentFailure">This execution lacks state that an earlier one had.</exception>
     public void ThrowIfStateIsLost()
     {
-        if (
-            session.Defaults.RefusesUnrecordedWork
-            && Warnings.FirstOrDefault(one => one.StartsWith(Lost, StringComparison.Ordinal)) is { } lost
-        )
+        if (session.Defaults.RefusesUnrecordedWork && Warnings.FirstOrDefault(JournalKind.IsLostState) is { } lost)
         {
             throw new PermanentFailure(lost);
         }

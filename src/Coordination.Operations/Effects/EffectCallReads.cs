@@ -21,7 +21,7 @@ internal sealed class EffectCallReads(IQueries queries, IAuditTrail audit)
             $"""
             SELECT j.at, CASE WHEN length(b.args) <= {MaxBytes} THEN b.args END AS args
             FROM coordination.coord_v1_journal j JOIN coordination.monitor_journal_body b ON b.run_id = j.run_id AND b.seq = j.seq
-            WHERE j.run_id = {runId} AND j.effect_key = {key} AND j.kind = 'intent'
+            WHERE j.run_id = {runId} AND j.effect_key = {key} AND j.kind = {JournalKind.InSql.IntentKind}
               AND EXISTS (SELECT 1 FROM coordination.coord_v1_runs r WHERE r.run_id = j.run_id)
             ORDER BY j.seq DESC LIMIT 1
             """,

@@ -71,12 +71,12 @@ internal sealed class UsageRules(IReadOnlyDictionary<string, Declarations> decla
         if (line.Tool is not { } tool || !IsCall(line) || (isVote ? ballot : run?.Subject) is not { } subject)
             yield break;
         var agent = isVote ? VoterOf(line.StepId) : AgentOf(run!, line.StepId, line.Compensating) ?? "";
-        if (line.Class == Pure && StopScopes.IsModelCall(tool))
+        if (line.Class == Pure && JournalKind.IsModelCall(tool))
         {
             yield return new Use(new UsageKey(UsageKinds.Model, ModelOf(line.Address), agent, "", subject), line.At);
             yield break;
         }
-        var name = Bounded(StopScopes.NameOfTool(tool));
+        var name = Bounded(JournalKind.NameOfTool(tool));
         var effectClass = Array.Find(Classes, known => known == line.Class) ?? EnumNames.Of(EffectClass.Irreversible);
         yield return new Use(new UsageKey(UsageKinds.Tool, name, agent, effectClass, subject), line.At);
         if (McpToolName.ServerOf(name) is { } server)
@@ -88,7 +88,7 @@ internal sealed class UsageRules(IReadOnlyDictionary<string, Declarations> decla
     /// <summary>Effects and model calls write an intent. A read writes only its outcome, which has no duration if the call was refused.</summary>
     private static bool IsCall(CallRecord line) =>
         line.Kind == JournalKind.Intent
-        || (line is { Kind: JournalKind.Outcome, HasDuration: true } && line.Class == Pure && !StopScopes.IsModelCall(line.Tool));
+        || (line is { Kind: JournalKind.Outcome, HasDuration: true } && line.Class == Pure && !JournalKind.IsModelCall(line.Tool));
 
     private static string? AgentOf(UsingRun run, string stepId, bool compensating) =>
         run.Steps.GetValueOrDefault(stepId) is not { } step ? null

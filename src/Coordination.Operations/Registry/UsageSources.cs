@@ -28,7 +28,6 @@ internal sealed class UsageSources(IQueries queries)
     private static readonly Sql FoundLimit = Sql.Raw($"{MaxFound}");
     private static readonly Sql RecordLimit = Sql.Raw($"{MaxRecords}");
     private static readonly Sql AddressLimit = Sql.Raw($"{ModelAddress.MaxBytes}");
-    private static readonly Sql IntentKind = Sql.Raw($"{JournalKind.Intent}");
     private static readonly Sql VoteKind = Sql.Raw($"{BallotRecordKind.Vote}");
 
     /// <summary>Returns the ballots since a time that have no cursor yet, oldest first.</summary>
@@ -130,7 +129,7 @@ internal sealed class UsageSources(IQueries queries)
             SELECT j.run_id, j.seq, CASE WHEN j.at > {now} THEN {now} WHEN j.at < {DateTimeOffset.UnixEpoch} THEN {DateTimeOffset.UnixEpoch} ELSE j.at END AS bounded_at,
               j.kind, j.step_id, j.compensating, substr(j.tool, 1, 250) AS tool_name, substr(j.class, 1, 20) AS effect_class,
               j.duration_ms IS NOT NULL AS has_duration,
-              CASE WHEN j.kind = '{IntentKind}' AND j.class = 'pure' THEN substr(j.args, 1, {AddressLimit}) END AS address
+              CASE WHEN j.kind = {JournalKind.InSql.IntentKind} AND j.class = 'pure' THEN substr(j.args, 1, {AddressLimit}) END AS address
             FROM coordination.effect_journal j LEFT JOIN coordination.monitor_usage_source s ON s.id = j.run_id
             WHERE j.run_id {ids:in} AND j.seq > coalesce(s.journal_seq, 0) AND j.seq <= coalesce(s.journal_seq, 0) + {RecordLimit}
             """,

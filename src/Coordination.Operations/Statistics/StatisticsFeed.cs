@@ -11,7 +11,6 @@ namespace Coordination.Operations;
 internal sealed class StatisticsFeed(IProjectionLink link)
 {
     private static readonly string Events = string.Join(", ", Counting.Events.Select(name => $"'{name}'"));
-    private static readonly Sql CountUnknown = Sql.Raw(CostNotes.CountUnknown);
     private readonly ProjectionReads runs = new(link);
     private FeedPosition place = new(0, 0, []);
     private DateTimeOffset since;
@@ -148,7 +147,7 @@ internal sealed class StatisticsFeed(IProjectionLink link)
                 await link.QueryAsync(
                     $"""
                     SELECT run_id, step_id, attempt, CAST(sum(coalesce(input_tokens, 0) + coalesce(output_tokens, 0)) AS bigint) AS tokens,
-                      CAST(sum(coalesce(cost_micro_usd, 0)) AS bigint) AS micro_usd, {CountUnknown} AS unknown_calls
+                      CAST(sum(coalesce(cost_micro_usd, 0)) AS bigint) AS micro_usd, {JournalKind.InSql.CountUnknownCosts} AS unknown_calls
                     FROM coordination.effect_journal WHERE run_id {some:in} AND model IS NOT NULL GROUP BY run_id, step_id, attempt
                     """,
                     row =>

@@ -107,7 +107,7 @@ internal sealed class RunChains(SqlDialect sql, LoopPolicy loops)
         var onlyPaid = $"""
             EXISTS (SELECT 1 FROM {sql.Table("spend")} s WHERE s.run_id = @run AND s.state <> 'void')
               AND NOT EXISTS (SELECT 1 FROM {journal} j
-              WHERE j.run_id = @run AND j.kind = 'outcome' AND j.class <> 'pure' AND j.status IN ('succeeded', 'accepted') AND j.effect_key <> @key)
+              WHERE j.run_id = @run AND j.kind = '{JournalKind.Outcome}' AND j.class <> 'pure' AND j.status IN ('succeeded', 'accepted') AND j.effect_key <> @key)
             """;
         var found = await work.QueryAsync(
             new Statement(

@@ -241,7 +241,7 @@ internal sealed partial class RunDecider
                     CompletedAs = position,
                     Decision = decision,
                     Reason = s.Missing is null ? s.Reason : ReasonCode.Degraded,
-                    Detail = s.Missing is { } votes ? $"missing: {string.Join("; ", votes)}" : s.Detail,
+                    Detail = s.Missing is { } votes ? JournalKind.MissingParts(votes) : s.Detail,
                     StartedAt = s.StartedAt ?? context.Now,
                     WaitEndsAt = null,
                     EndedAt = context.Now,

@@ -88,7 +88,7 @@ internal sealed partial class RunDecider
         {
             // Before it completes, a step can lack only the votes of its decision.
             ImmutableArray<string> lacks = [.. step.Missing ?? [], .. message.Missing ?? []];
-            var missing = lacks.IsEmpty ? null : $"missing: {string.Join("; ", lacks)}";
+            var missing = lacks.IsEmpty ? null : JournalKind.MissingParts(lacks);
             var forgotten = message.Forgotten is { Count: > 0 } left
                 ? $"the replay did not request these earlier effects: {string.Join("; ", left)}"
                 : null;

@@ -143,7 +143,7 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
         var children = await work.QueryAsync(
             $"""
             SELECT r.run_id, r.name, lower(r.status) AS status, r.plan, r.outputs, r.compensated,
-                {RunAccount.IsOfReversal("r")} AS is_reversal
+                {BudgetRules.IsOfReversal("r")} AS is_reversal
             FROM coordination.run_child c JOIN coordination.run r ON r.run_id = c.run_id WHERE c.parent_run_id = {runId} ORDER BY r.accepted_at
             """,
             row =>

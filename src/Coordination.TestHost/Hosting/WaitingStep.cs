@@ -37,10 +37,10 @@ internal sealed record WaitingStep(Guid RunId, string RunName, string StepId, st
                    s.value -> 'wait' ->> 'reason' AS reason,
                    CAST(unixepoch(s.value -> 'wait' ->> 'until', 'subsec') * 1000000 AS INTEGER) AS until,
                    (SELECT min(at) FROM (
-                        SELECT COALESCE(j.retry_at, CAST(unixepoch(replace(j.detail, 'until ', ''), 'subsec') * 1000000 AS INTEGER)) AS at
+                        SELECT COALESCE(j.retry_at, CAST(unixepoch({JournalKind.InSql.EndOfWait}, 'subsec') * 1000000 AS INTEGER)) AS at
                         FROM effect_journal j
                         WHERE j.run_id = r.run_id AND j.step_id = s.value ->> 'id' AND s.value ->> 'status' = 'input-wait'
-                          AND (j.retry_at IS NOT NULL OR j.tool = 'sleep' OR j.detail LIKE 'until %'))
+                          AND (j.retry_at IS NOT NULL OR {JournalKind.InSql.HasEndOfWait}))
                     WHERE at > (unixepoch() - 60) * 1000000) AS next_timeout,
                    (SELECT max(at) FROM (
                         SELECT sent_at AS at FROM run_message m WHERE m.run_id = r.run_id

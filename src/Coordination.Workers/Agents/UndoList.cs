@@ -110,7 +110,7 @@ public sealed class UndoList
         try
         {
             await context.Effect(
-                new EffectTool(RunAct.UndoPrefix + effect.Tool, effectClass) { Scope = ["key"] },
+                new EffectTool(JournalKind.UndoTool(effect.Tool), effectClass) { Scope = [JournalKind.UndoScope] },
                 new { effect.Key },
                 (key, token) => undo(effect, key, token)
             );

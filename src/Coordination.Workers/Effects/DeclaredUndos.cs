@@ -7,9 +7,9 @@ internal static class DeclaredUndos
     public static Dictionary<string, EffectClass> In(IEnumerable<JournalRecord> records)
     {
         Dictionary<string, EffectClass> undos = new(StringComparer.Ordinal);
-        foreach (var record in records.Where(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.UndoesTool }))
+        foreach (var record in records)
         {
-            if (record.Detail?.Split(' ', 2) is [var name, var tool] && Enum.TryParse<EffectClass>(name, out var effectClass))
+            if (JournalKind.DeclaredUndoIn(record) is var (tool, effectClass))
             {
                 undos[tool] = effectClass;
             }

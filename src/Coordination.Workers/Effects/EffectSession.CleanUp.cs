@@ -17,7 +17,7 @@ internal sealed partial class EffectSession
         var known = DeclaredUndos.In(Resumed);
         foreach (var (tool, effectClass) in declared.Where(undo => !known.ContainsKey(undo.Key)))
         {
-            journal.AddLater(journal.Decision(JournalKind.UndoesTool, $"{effectClass} {tool}"));
+            journal.AddLater(journal.Decision(JournalKind.UndoesTool, JournalKind.DeclaredUndo(tool, effectClass)));
         }
     }
 

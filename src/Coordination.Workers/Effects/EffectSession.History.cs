@@ -226,7 +226,7 @@ internal sealed partial class EffectSession : IStepCommands
         );
         journal.Use(scheduler, policy);
         Kept = new Checkpoints(this, journal, policy.OpenCheckpoints());
-        foreach (var model in scheduler.History.Named(RequestKind.Model, StopScopes.Models).Where(state => !state.IsWithdrawn))
+        foreach (var model in scheduler.History.Named(RequestKind.Model, JournalKind.ModelName).Where(state => !state.IsWithdrawn))
         {
             ModelKeys.Reserve(model.Request.Key!);
         }

@@ -34,7 +34,7 @@ internal sealed partial class EffectSession
         CutOffLoops = new CutOffLoops(Failures);
         Models = new ModelSpending(settings, journal, Failures);
         ledger = new EffectLedger(settings, journal, Failures);
-        ModelKeys = new ModelKeys(ledger, (hash, ordinal) => KeyOf("model@1", [hash, $"{ordinal}"]))
+        ModelKeys = new ModelKeys(ledger, (hash, ordinal) => KeyOf(JournalKind.ModelTool, [hash, $"{ordinal}"]))
         {
             IsOffline = settings.Offline is not null || settings.InPlaceOfCall is not null,
         };
@@ -452,7 +452,7 @@ internal sealed partial class EffectSession
         // Repeating a model call is harmless but costs money, so it has an intent, but no effect row to exclude other workers.
         new()
         {
-            Tool = new EffectTool(StopScopes.Models, EffectClass.Pure) { Backend = backend, Timeout = timeout ?? ModelTimeout }.Under(
+            Tool = new EffectTool(JournalKind.ModelName, EffectClass.Pure) { Backend = backend, Timeout = timeout ?? ModelTimeout }.Under(
                 settings.Command
             ),
             Args = asked,

@@ -13,10 +13,6 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class AnswerStream(bool separatesUsage)
 {
-    // The journal keeps these as the detail of a failed call, and a replay acts on them.
-    private const string Broken = "The stream failed";
-    private const string Unfinished = $"{Broken}: It ended without a finish reason.";
-
     /// <summary>Bounded by <see cref="BodyLimits.Most"/>, as the answer is.</summary>
     private readonly Channel<ChatResponseUpdate> live = Channel.CreateUnbounded<ChatResponseUpdate>();
     private readonly List<ChatResponseUpdate> held = [];
@@ -32,10 +28,10 @@ internal sealed class AnswerStream(bool separatesUsage)
     /// <summary>Gives the agent what it saw of a stream that was cancelled.</summary>
     public void Replay(string text) => live.Writer.TryWrite(new ChatResponseUpdate(ChatRole.Assistant, text));
 
-    public static bool WasBroken(EffectState? call) => call?.Detail?.StartsWith(Broken, StringComparison.Ordinal) is true;
+    public static bool WasBroken(EffectState? call) => JournalKind.IsBrokenStream(call?.Detail);
 
     /// <summary>Some compatible servers cannot stream, or send no finish reason. Their next try asks for the whole answer.</summary>
-    public static bool WasUnfinished(EffectState? call) => call?.Detail == Unfinished;
+    public static bool WasUnfinished(EffectState? call) => call?.Detail == JournalKind.UnfinishedStream;
 
     /// <summary>Yields the parts of the answer that the call records or replays.</summary>
     public async IAsyncEnumerable<ChatResponseUpdate> PartsAsync(Task<ChatResponse> call)
@@ -110,7 +106,7 @@ internal sealed class AnswerStream(bool separatesUsage)
             var verdict = CallErrors.Read(error, retryAfter: null);
             throw ProviderErrors.Of(scope.LastResponse, error) is { } reported
                 ? Failure(reported, error)
-                : Failure($"{Broken}: {verdict.Detail}", verdict.Retryable ? verdict.Code : ReasonCode.Degraded, error);
+                : Failure(JournalKind.BrokenStream(verdict.Detail), verdict.Retryable ? verdict.Code : ReasonCode.Degraded, error);
         }
 
         var response = updates.ToChatResponse();
@@ -124,7 +120,7 @@ internal sealed class AnswerStream(bool separatesUsage)
         // An SDK ends its stream normally when a proxy closes it early, and may skip an error event. Hand-written clients often set no finish reason.
         var isFromSdk = updates.Count == 0 ? scope.WasAnswered : updates.Exists(update => update.RawRepresentation is not null);
         return answer.Failure is { } failure ? throw Failure(failure, null)
-            : isFromSdk && response.FinishReason is null ? throw Failure(Unfinished, ReasonCode.Degraded, null)
+            : isFromSdk && response.FinishReason is null ? throw Failure(JournalKind.UnfinishedStream, ReasonCode.Degraded, null)
             : updates.Count == 0 ? null
             : answer;
     }
@@ -134,7 +130,7 @@ internal sealed class AnswerStream(bool separatesUsage)
     {
         var mayBeBilled = failure.MayBeBilled || hasBegun || failure.Status >= HttpStatusCode.InternalServerError;
         var verdict = CallErrors.Read(failure with { MayBeBilled = mayBeBilled }, retryAfter: null);
-        return new(verdict with { Detail = $"{Broken}: {verdict.Detail}" }, cause) { IsStale = failure.IsStale };
+        return new(verdict with { Detail = JournalKind.BrokenStream(verdict.Detail) }, cause) { IsStale = failure.IsStale };
     }
 
     private static CallFailedException Failure(string detail, string code, Exception? cause) =>

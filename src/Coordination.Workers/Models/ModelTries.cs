@@ -48,7 +48,7 @@ internal sealed class ModelTries(
         try
         {
             var response = session.ScheduleAsync(
-                new Request(RequestKind.Model, StopScopes.Models, hashes[0])
+                new Request(RequestKind.Model, JournalKind.ModelName, hashes[0])
                 {
                     Model = CallingAgent.Qualify(usable[0].To.Model),
                     Form = Form,

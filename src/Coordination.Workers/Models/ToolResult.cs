@@ -9,18 +9,13 @@ namespace Coordination.Workers;
 /// </summary>
 internal static class ToolResult
 {
-    private const string Nothing = "returned nothing";
-    private const string Text = "returned text";
-    private const string Content = "returned content";
-    private const string Contents = "returned a list of contents";
-
     public static (JsonElement Json, string? Detail) Write(object? result) =>
         result switch
         {
-            AIContent content => (JsonSerializer.SerializeToElement(content, ChatJson.Options), Content),
+            AIContent content => (JsonSerializer.SerializeToElement(content, ChatJson.Options), JournalKind.ReturnedContent),
             IEnumerable<AIContent> contents => (
                 JsonSerializer.SerializeToElement<IList<AIContent>>([.. contents], ChatJson.Options),
-                Contents
+                JournalKind.ReturnedContents
             ),
             JsonElement { ValueKind: not JsonValueKind.Undefined } json => (
                 JsonSerializer.SerializeToElement(BadCharacters.Replace(json, keepsNul: true), ChatJson.Options),
@@ -28,8 +23,8 @@ internal static class ToolResult
             ),
             _ => (
                 JsonSerializer.SerializeToElement(result, ChatJson.Options),
-                result is null ? Nothing
-                : result is string ? Text
+                result is null ? JournalKind.ReturnedNothing
+                : result is string ? JournalKind.ReturnedText
                 : null
             ),
         };
@@ -37,10 +32,10 @@ internal static class ToolResult
     public static object? Read(JsonElement json, string? detail) =>
         detail switch
         {
-            Nothing => null,
-            Text => json.GetString(),
-            Content => json.Deserialize<AIContent>(ChatJson.Options),
-            Contents => json.Deserialize<IList<AIContent>>(ChatJson.Options),
+            JournalKind.ReturnedNothing => null,
+            JournalKind.ReturnedText => json.GetString(),
+            JournalKind.ReturnedContent => json.Deserialize<AIContent>(ChatJson.Options),
+            JournalKind.ReturnedContents => json.Deserialize<IList<AIContent>>(ChatJson.Options),
             _ => json,
         };
 }

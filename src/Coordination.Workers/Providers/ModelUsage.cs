@@ -45,7 +45,7 @@ internal sealed record ModelUsage(long Input, long Output)
         var notes = costs.Select(cost => cost.Note).OfType<string>().ToList();
         return (
             (long)Math.Min(costs.Sum(cost => (decimal)cost.MicroUsd), long.MaxValue),
-            notes.Contains(CostNotes.About) ? CostNotes.About : notes.FirstOrDefault()
+            notes.Contains(JournalKind.CostIsApproximate) ? JournalKind.CostIsApproximate : notes.FirstOrDefault()
         );
     }
 
@@ -85,8 +85,8 @@ internal sealed record ModelUsage(long Input, long Output)
         var isFree = standard is { InputPerMillion: 0, OutputPerMillion: 0 } && Searches == 0;
         var note =
             isFree ? null
-            : mayBeHigh ? CostNotes.About
-            : isLow ? CostNotes.AtLeast
+            : mayBeHigh ? JournalKind.CostIsApproximate
+            : isLow ? JournalKind.CostIsLowerBound
             : null;
         return ((long)Math.Min(Math.Round(cost), long.MaxValue), note);
     }

@@ -75,7 +75,9 @@ internal sealed record Divergence(string Call, string Summary, string Recorded, 
         var from = left.AsSpan().CommonPrefixLength(right) - Context is > 0 and var start ? start : 0;
         // A stored prompt has its less common options in the member "further".
         path = (
-            path.StartsWith(".further", StringComparison.Ordinal) && call == "model@1" ? "options" + path[".further".Length..] : path
+            path.StartsWith(".further", StringComparison.Ordinal) && call == JournalKind.ModelTool
+                ? "options" + path[".further".Length..]
+                : path
         ).TrimStart('.');
         return new(call, path.Length == 0 ? $"{what}." : $"{what}, first at {path}.", Excerpt(left, from), Excerpt(right, from))
         {

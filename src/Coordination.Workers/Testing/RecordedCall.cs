@@ -26,7 +26,7 @@ internal sealed record RecordedCall(
         return
         [
             .. journal
-                .Where(record => record.Key is not null && record.Kind != JournalKind.Decision)
+                .Where(JournalKind.IsOfEffect)
                 .GroupBy(record => record.Key!, StringComparer.Ordinal)
                 .Select(
                     (records, index) =>

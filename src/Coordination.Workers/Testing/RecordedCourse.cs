@@ -88,14 +88,14 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
             return;
         }
 
-        if (known is { Code: ReasonCode.Cancelled, Detail: EffectHistory.Interrupted })
+        if (JournalKind.IsInterrupted(known?.Code, known?.Detail))
         {
             if (intent.Cancellation.CanBeCanceled && step.Status != "cancelled")
             {
                 await Timing.CancellationAsync(intent.Key, intent.Cancellation);
             }
 
-            throw new OperationCanceledException(EffectHistory.Interrupted, intent.Cancellation);
+            throw new OperationCanceledException(JournalKind.Interrupted, intent.Cancellation);
         }
 
         throw known switch

@@ -125,10 +125,10 @@ public sealed partial class TestAgentContext
         var all = step.Journal.Select(line => line.ToRecord(run.RunId, step.Id, definition)).ToList();
         var lastWriter = all is [.., var last] && last.Attempt == step.Attempt ? (last.Attempt, last.Epoch) : default;
         var records = all.FindAll(record =>
-            !Checkpoints.IsAgents(record) || (withCheckpoints && (record.Attempt, record.Epoch) != lastWriter)
+            !JournalKind.IsAgentsCheckpoint(record) || (withCheckpoints && (record.Attempt, record.Epoch) != lastWriter)
         );
         // The test reads what the replayed code shows.
-        records.RemoveAll(record => ShownState.NameIn(record) is not null);
+        records.RemoveAll(record => JournalKind.ShownNameIn(record) is not null);
         var recorded = new MemoryJournal(all is [var first, ..] ? new ClockFrom(first.At) : TimeProvider.System, records);
         var context = new TestAgentContext(recorded)
         {
@@ -163,7 +163,7 @@ public sealed partial class TestAgentContext
         context.course = new RecordedCourse(step, records, () => context.Session)
         {
             SkipsEarlierAttempts = withCheckpoints,
-            HasCheckpoints = all.Exists(Checkpoints.IsAgents),
+            HasCheckpoints = all.Exists(JournalKind.IsAgentsCheckpoint),
         };
         // Opening the session reads the journal, so a damaged one is refused here.
         _ = context.Session;

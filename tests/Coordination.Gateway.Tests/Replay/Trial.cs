@@ -57,7 +57,7 @@ internal sealed class Trial(int seed, Hops hops, Node? given = null)
     /// <summary>Describes the course of events. The seed reproduces the program, but not the order of its results.</summary>
     public async Task<string> ReportAsync()
     {
-        var history = (await journal.LoadAsync(CancellationToken.None)).Where(HistoryWriter.IsHistory);
+        var history = (await journal.LoadAsync(CancellationToken.None)).Where(JournalKind.IsHistory);
         var file = Path.Combine(AppContext.BaseDirectory, $"history-{hops}-{seed}.txt");
         await File.WriteAllLinesAsync(
             file,

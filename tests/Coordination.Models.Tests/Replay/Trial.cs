@@ -140,7 +140,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
     /// <summary>Describes the course of events. The seed reproduces the program, but not the order of its threads.</summary>
     public async Task<string> ReportAsync()
     {
-        var history = (await journal.LoadAsync(CancellationToken.None)).Where(HistoryWriter.IsHistory);
+        var history = (await journal.LoadAsync(CancellationToken.None)).Where(JournalKind.IsHistory);
         var file = Path.Combine(AppContext.BaseDirectory, $"history-{hops}-{seed}-{isStrict}-{change}.txt");
         await File.WriteAllLinesAsync(
             file,
@@ -218,7 +218,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
     /// <summary>Each loop ends with its last turn shown. Its count never falls, unless a delay or a repeated function makes it run again.</summary>
     private async Task CheckShownAsync()
     {
-        var loops = (await journal.LoadAsync(CancellationToken.None)).ToLookup(ShownState.NameIn);
+        var loops = (await journal.LoadAsync(CancellationToken.None)).ToLookup(JournalKind.ShownNameIn);
         foreach (var loop in loops.Where(loop => loop.Key is not null))
         {
             int[] turns = [.. loop.Select(record => JsonSerializer.Deserialize<int>(record.Result))];

@@ -120,7 +120,7 @@ public sealed class A_shown_value
 
         // A crash at this point would leave the result, and no replay would enter the function again.
         (await journal.LoadAsync(Token))
-            .Select(ShownState.NameIn)
+            .Select(JournalKind.ShownNameIn)
             .ShouldContain("percent");
         mayReplay.SetResult();
         await Should.ThrowAsync<InputRequiredException>(check);
@@ -291,6 +291,8 @@ public sealed class A_shown_value
     {
         await context.Session.FlushAsync();
         var records = await journal.LoadAsync(Token);
-        return records.Where(record => ShownState.NameIn(record) is not null).Select(record => Encoding.UTF8.GetString(record.Result!));
+        return records
+            .Where(record => JournalKind.ShownNameIn(record) is not null)
+            .Select(record => Encoding.UTF8.GetString(record.Result!));
     }
 }

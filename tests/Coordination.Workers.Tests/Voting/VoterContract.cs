@@ -143,7 +143,7 @@ public abstract partial class VoterContract : IAsyncLifetime
 
         var records = await node.Get<JournalReader>().OfRunAsync(request.BallotId, after: 0, limit: 100, Token);
         records.ShouldNotBeEmpty();
-        records.ShouldAllBe(record => ShownState.NameIn(record) == null);
+        records.ShouldAllBe(record => JournalKind.ShownNameIn(record) == null);
     }
 
     [Fact, Trait("req", "VOTE-03")]

@@ -155,7 +155,7 @@ internal sealed class RunGraph
                 );
                 Link(Step(line.StepId), effect, line.Compensating ? "undoes" : "wrote");
             }
-            else if (line.Kind is "decision" or "signal" || line.Status is not null)
+            else if (line.Kind is JournalKind.Decision or JournalKind.Signal || line.Status is not null)
             {
                 var value = "value:" + Number(line.Seq);
                 Add(new CausalNode(value, "value", line.At, line.Tool ?? line.Kind, line.Detail, line.Status, line.StepId, null));

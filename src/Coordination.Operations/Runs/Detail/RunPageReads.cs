@@ -99,7 +99,7 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
 
     public async Task<(long Input, long Output, Spend Cost)> SpentAsync(RunFile file, CancellationToken cancellationToken)
     {
-        var (unknown, until) = (Sql.Raw(CostNotes.CountUnknown), Until(file, $"at"));
+        var (unknown, until) = (JournalKind.InSql.CountUnknownCosts, Until(file, $"at"));
         var totals = await reads.QueryAsync(
             $"""
             SELECT CAST(coalesce(sum(input_tokens), 0) AS bigint) AS input_tokens, CAST(coalesce(sum(output_tokens), 0) AS bigint) AS output_tokens,
@@ -170,7 +170,7 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
     )
     {
         var (until, ofStep) = (Until(file, $"at"), Sql.If(step is not null, $" AND step_id = {step}"));
-        var notHistory = Sql.If(!withHistory, $" AND {StepActivity.IsNotHistory}");
+        var notHistory = Sql.If(!withHistory, $" AND {JournalKind.InSql.IsNotHistory}");
         return reads.QueryAsync(
             $"""
             SELECT seq, at, kind, step_id, compensating, attempt, worker, tool, class, effect_key, status, code, detail, model, input_tokens,
@@ -293,9 +293,9 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
             SELECT seq, CASE WHEN length(args) <= {maxBytes} THEN args END AS shown_args,
               CASE WHEN length(result) <= {maxBytes} THEN result END AS shown_result,
               CAST(coalesce(length(args), 0) + coalesce(length(result), 0) AS bigint) AS bytes
-            FROM (SELECT j.seq, b.args, {StepActivity.ResultWithoutHistory} AS result
+            FROM (SELECT j.seq, b.args, {JournalKind.InSql.ResultWithoutHistory} AS result
               FROM coordination.coord_v1_journal j JOIN coordination.monitor_journal_body b ON b.run_id = j.run_id AND b.seq = j.seq
-              WHERE j.run_id = {file.Run.RunId} AND j.step_id = {step}{until} AND {StepActivity.IsNotHistory}) AS records
+              WHERE j.run_id = {file.Run.RunId} AND j.step_id = {step}{until} AND {JournalKind.InSql.IsNotHistory}) AS records
             WHERE length(args) > 0 OR result IS NOT NULL
             ORDER BY seq DESC LIMIT {limit}
             """,
@@ -329,7 +329,7 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
             $"""
             SELECT step_id, compensating, count(CASE WHEN code IS NOT NULL AND status <> 'succeeded' THEN 1 END) AS failed
             FROM coordination.coord_v1_journal
-            WHERE run_id = {file.Run.RunId} AND kind IN ('intent', 'outcome'){until} AND {StepActivity.IsNotHistory}
+            WHERE run_id = {file.Run.RunId} AND {JournalKind.InSql.IsIntentOrOutcome}{until} AND {JournalKind.InSql.IsNotHistory}
             GROUP BY step_id, compensating ORDER BY min(seq)
             """,
             row => new LaneCalls(row.Text("step_id"), row.Bool("compensating"), row.Long("failed")),

@@ -91,7 +91,7 @@ internal sealed class RunValueReads(Reads reads)
     {
         var calls = records
             .Where(record => record is { Key: not null, Kind: not JournalKind.Decision })
-            .ToLookup(record => StopScopes.IsModelCall(record.Tool));
+            .ToLookup(record => JournalKind.IsModelCall(record.Tool));
         var answers = calls[true].Select(record => CallBodies.Of(record.Result)).OfType<JsonElement>().ToList();
         step = step with
         {
@@ -140,13 +140,13 @@ internal sealed class RunValueReads(Reads reads)
     private Task<IReadOnlyList<Line>> RecordsAsync(Guid runId, CancellationToken cancellationToken) =>
         reads.QueryAsync(
             $"""
-            SELECT step_id, at, kind, tool, class, effect_key, args_hash, status, CASE WHEN tool IN ('id', 'random') THEN detail END AS taken,
+            SELECT step_id, at, kind, tool, class, effect_key, args_hash, status, CASE WHEN {JournalKind.InSql.IsIdOrRandom} THEN detail END AS taken,
               CASE WHEN {FitsLimit} THEN args END AS args, CASE WHEN {FitsLimit} THEN result END AS result, {FitsLimit} AS is_whole
             FROM (SELECT *, sum(coalesce(length(args), 0) + coalesce(length(result), 0)) OVER (ORDER BY seq) AS bytes
               FROM (SELECT seq, step_id, at, kind, tool, class, effect_key, args_hash, status, detail,
-                  CASE WHEN NOT {StepActivity.IsModelCall} AND effect_key IS NOT NULL THEN args END AS args,
-                  CASE WHEN effect_key IS NOT NULL THEN {StepActivity.ResultWithoutHistory} END AS result
-                FROM coordination.effect_journal WHERE run_id = {runId} AND NOT compensating AND {StepActivity.IsNotHistory}
+                  CASE WHEN NOT {JournalKind.InSql.IsOfModel} AND effect_key IS NOT NULL THEN args END AS args,
+                  CASE WHEN effect_key IS NOT NULL THEN {JournalKind.InSql.ResultWithoutHistory} END AS result
+                FROM coordination.effect_journal WHERE run_id = {runId} AND NOT compensating AND {JournalKind.InSql.IsNotHistory}
                 ORDER BY seq LIMIT {RecordLimit}) j) sized
             ORDER BY seq
             """,

@@ -21,7 +21,7 @@ internal static class ShownReads
             FROM coordination.coord_v1_journal j JOIN coordination.monitor_journal_body b ON b.run_id = j.run_id AND b.seq = j.seq
             WHERE j.run_id = {file.Run.RunId} AND length(b.result) <= {ShownState.MaxBytes} AND j.seq IN (
               SELECT max(seq) FROM coordination.coord_v1_journal
-              WHERE run_id = {file.Run.RunId} AND kind = {JournalKind.Decision} AND tool LIKE {ShownState.ToolOf("%")}{until}
+              WHERE run_id = {file.Run.RunId} AND {JournalKind.InSql.IsShown}{until}
               GROUP BY tool ORDER BY max(seq) DESC LIMIT {MaxValues})
             """,
             Read,
@@ -35,7 +35,7 @@ internal static class ShownReads
         var json = row.Bytes("result");
         return new Payload(row.Text("step_id"), Kind, CallBodies.Of(json), json.Length, row.Time("at"), Seq: null)
         {
-            Name = row.Text("tool")[ShownState.Prefix.Length..],
+            Name = JournalKind.NameAfterPrefix(row.Text("tool")),
         };
     }
 }

@@ -22,10 +22,10 @@ internal sealed class StepRecordReads(Reads reads)
             SELECT seq, at, kind, compensating, attempt, epoch, worker, tool, class, effect_key, args_hash, status, code, detail, model, input_tokens,
               output_tokens, cost_micro_usd, duration_ms, CASE WHEN {fits} THEN args END AS args, CASE WHEN {fits} THEN result END AS result,
               {fits} AS is_whole
-            FROM (SELECT j.*, b.args, {StepActivity.ResultWithoutHistory} AS result,
-                sum(coalesce(length(b.args), 0) + coalesce(length({StepActivity.ResultWithoutHistory}), 0)) OVER (ORDER BY j.seq) AS bytes
+            FROM (SELECT j.*, b.args, {JournalKind.InSql.ResultWithoutHistory} AS result,
+                sum(coalesce(length(b.args), 0) + coalesce(length({JournalKind.InSql.ResultWithoutHistory}), 0)) OVER (ORDER BY j.seq) AS bytes
               FROM coordination.coord_v1_journal j JOIN coordination.monitor_journal_body b ON b.run_id = j.run_id AND b.seq = j.seq
-              WHERE j.run_id = {file.Run.RunId} AND j.step_id = {step}{until} AND {StepActivity.IsNotHistory}
+              WHERE j.run_id = {file.Run.RunId} AND j.step_id = {step}{until} AND {JournalKind.InSql.IsNotHistory}
               ORDER BY j.seq LIMIT {limit}) AS records
             ORDER BY seq
             """,

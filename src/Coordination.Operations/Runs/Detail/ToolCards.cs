@@ -53,7 +53,7 @@ internal sealed class ToolCards
     /// <summary>Returns the calls that a record carries out: several if the model made equal calls in one iteration, none if the agent made the call.</summary>
     public List<TranscriptTool> Take(JournalRecord record)
     {
-        var function = McpFunctionName.OfJournaled(StopScopes.NameOfTool(record.Tool ?? ""));
+        var function = McpFunctionName.OfJournaled(JournalKind.NameOfTool(record.Tool ?? ""));
         var named = pending.FindAll(one => one.Card.Name == function);
         var found = named.FindAll(one => one.HasArgumentsOf(record));
         // The journal has the arguments as the function binds them, and the name that its effect declares. Either may differ from the model's.
@@ -69,7 +69,7 @@ internal sealed class ToolCards
     /// <summary>Returns the call that a guard has refused; null if the record reports a question, or a call by the agent's own code.</summary>
     public TranscriptTool? TakeRefused(JournalRecord record)
     {
-        var named = pending.FindAll(one => StoppedCall.IsRefusalOf(record, one.Card.Name));
+        var named = pending.FindAll(one => JournalKind.IsRefusalOf(record, one.Card.Name));
         var found = named.FindLast(one => one.HasArgumentsOf(record)) ?? (named is [var only] ? only : null);
         pending.Remove(found!);
         return found?.Card;

@@ -74,7 +74,7 @@ internal sealed class TranscriptBuilder(bool isErased)
         Size += Overhead + (record.Detail?.Length ?? 0);
         if (record.Kind == JournalKind.Decision || record.Key is null)
             AddDecision(record);
-        else if (!StopScopes.IsModelCall(record.Tool))
+        else if (!JournalKind.IsModelCall(record.Tool))
             AddTool(record, record.Key);
         else if (prompts.Add(record) is { } prompt)
             openCalls[record.Key] = AddCall(record, prompt);

@@ -64,8 +64,7 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
                 : null;
             var row = file.Steps.FirstOrDefault(one => one.StepId == step.StepId);
             // A completed step still has the reason of an earlier attempt's failure. Only what its result lacks is worth showing.
-            var problem =
-                row is { Status: "done" } && row.Detail?.StartsWith("missing:", StringComparison.Ordinal) is not true ? null : row;
+            var problem = row is { Status: "done" } && !JournalKind.HasMissingParts(row.Detail) ? null : row;
             rows.Add(
                 new(
                     step.StepId,

@@ -69,7 +69,7 @@ internal sealed class RunFilterSql(SqlDialect dialect, DateTimeOffset now)
         var (value, source) = condition.Field switch
         {
             "model" => (Sql.Raw("model"), (Sql)$"coordination.coord_v1_journal"),
-            "tool" => (Sql.Raw("tool"), (Sql)$"coordination.coord_v1_journal WHERE kind IN ('intent', 'outcome')"),
+            "tool" => (Sql.Raw("tool"), (Sql)$"coordination.coord_v1_journal WHERE {JournalKind.InSql.IsIntentOrOutcome}"),
             _ => (SqlFragments.JsonMember($"detail", "reason"), (Sql)$"coordination.coord_v1_history WHERE event IN ({Failures})"),
         };
         var matches = Any(condition.Any, Matches);

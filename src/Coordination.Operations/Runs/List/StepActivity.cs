@@ -6,9 +6,6 @@ namespace Coordination.Operations;
 /// <summary>Sums over the journal of one step, without its compensation.</summary>
 internal sealed record StepActivity(Guid RunId, string StepId)
 {
-    /// <summary>The SQL condition for a record of a model call.</summary>
-    public static readonly Sql IsModelCall = Sql.Raw($"(tool = '{StopScopes.Models}' OR tool LIKE '{StopScopes.Models}@%')");
-
     public long Records { get; init; }
     public long Answers { get; init; }
     public long InputTokens { get; init; }
@@ -29,14 +26,6 @@ internal sealed record StepActivity(Guid RunId, string StepId)
     /// <summary>One of the calls that no trusted fact has permitted; null if there was none.</summary>
     public string? StoppedCall { get; init; }
 
-    /// <summary>Excludes the records that only a replay reads, and shown values, so that they do not count toward the limits of a page.</summary>
-    public static readonly Sql IsNotHistory = Sql.Raw(
-        $"(kind <> 'decision' OR (coalesce(tool, '') <> '{JournalKind.HistoryTool}' AND coalesce(tool, '') NOT LIKE '{ShownState.Prefix}%'))"
-    );
-
-    /// <summary>A record's result. That of an intent is a part of the history.</summary>
-    public static readonly Sql ResultWithoutHistory = Sql.Raw($"CASE WHEN kind <> '{JournalKind.Intent}' THEN result END");
-
     private static readonly Sql IsAnswer = $"model IS NOT NULL";
 
     private static readonly Sql Totals = Sql.Join(
@@ -45,14 +34,14 @@ internal sealed record StepActivity(Guid RunId, string StepId)
             Sum("answers", IsAnswer),
             Sum("input_tokens", IsAnswer, "input_tokens"),
             Sum("output_tokens", IsAnswer, "output_tokens"),
-            Sum("sleeps", Sql.Raw($"kind = 'decision' AND (tool = 'sleep' OR tool LIKE '{MessageTake.WaitPrefix}%')")),
-            Sum("truncated_answers", HasNote(AnswerNotes.Truncated)),
-            Sum("empty_answers", HasNote(AnswerNotes.Empty)),
-            Sum("diverged_answers", HasNote(AnswerNotes.Diverged)),
-            Sum("records", IsNotHistory),
-            Sql.Raw($"min(CASE WHEN kind = 'decision' AND tool = '{JournalKind.DivergenceTool}' THEN detail END) AS divergence"),
-            Sql.Raw($"min(CASE WHEN kind = 'decision' AND tool = '{JournalKind.WarningTool}' THEN detail END) AS warning"),
-            Sql.Raw($"min(CASE WHEN kind = 'decision' AND tool = '{JournalKind.StoppedCallTool}' THEN detail END) AS stopped_call"),
+            Sum("sleeps", JournalKind.InSql.IsWait),
+            Sum("truncated_answers", HasNote(JournalKind.TruncatedAnswer)),
+            Sum("empty_answers", HasNote(JournalKind.EmptyAnswer)),
+            Sum("diverged_answers", HasNote(JournalKind.SkippedAnswer)),
+            Sum("records", JournalKind.InSql.IsNotHistory),
+            AnyDetail("divergence", JournalKind.DivergenceTool),
+            AnyDetail("warning", JournalKind.WarningTool),
+            AnyDetail("stopped_call", JournalKind.StoppedCallTool),
         ]
     );
 
@@ -86,5 +75,8 @@ internal sealed record StepActivity(Guid RunId, string StepId)
         return $"CAST(coalesce(sum(CASE WHEN {condition} THEN {term} END), 0) AS bigint) AS {alias}";
     }
 
-    private static Sql HasNote(string note) => Sql.Join(" AND ", [IsAnswer, Sql.Raw($"detail LIKE '%{note}%'")]);
+    private static Sql AnyDetail(string name, string tool) =>
+        $"min(CASE WHEN {JournalKind.InSql.IsDecision(tool)} THEN detail END) AS {Sql.Raw(name)}";
+
+    private static Sql HasNote(string note) => Sql.Join(" AND ", [IsAnswer, JournalKind.InSql.Notes(note)]);
 }

@@ -96,10 +96,10 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         if (InterruptedBy(intent, cancellationToken) is { } token)
         {
             var notDone = (verdict.Certain && !mayHaveHappened) || intent.Tool.Class == EffectClass.Pure;
-            var cause = verdict with { Code = ReasonCode.Cancelled, Detail = EffectHistory.Interrupted };
+            var cause = verdict with { Code = ReasonCode.Cancelled, Detail = JournalKind.Interrupted };
             var outcome = journal.Outcome(intent, notDone ? EffectStatus.Retryable : EffectStatus.Unknown, cause);
             await RecordAsync(call, WithCost(outcome, intent, scope, verdict.Certain), settings.Time.GetElapsedTime(started));
-            throw new OperationCanceledException(EffectHistory.Interrupted, error, token);
+            throw new OperationCanceledException(JournalKind.Interrupted, error, token);
         }
 
         var isFree = (verdict.Certain && nested is null) || (intent.Model is not null && HasErrorStatus(error, scope));

@@ -6,20 +6,17 @@ namespace Coordination.Workers;
 /// </summary>
 internal static class NestedEffects
 {
-    private const int KeyPrefix = 12;
     private const int MaxDepth = 10;
 
     /// <summary>The detail of an intent: the note, followed by the enclosing calls.</summary>
     public static string? Detail(string? note, EffectScope? outer)
     {
-        var inside = outer is null ? null : string.Join(", ", outer.Keys.TakeLast(MaxDepth).Select(Mark));
+        var inside = outer is null ? null : string.Join(", ", outer.Keys.TakeLast(MaxDepth).Select(JournalKind.Inside));
         return note is null ? inside
             : inside is null ? Text.Bounded(note, 500)
             : $"{Text.Bounded(note, 250)}, {inside}";
     }
 
     public static bool IsInside(EffectState effect, string outerKey) =>
-        effect.IntentDetail?.Contains(Mark(outerKey), StringComparison.Ordinal) == true;
-
-    private static string Mark(string key) => $"inside {key[..KeyPrefix]}";
+        effect.IntentDetail?.Contains(JournalKind.Inside(outerKey), StringComparison.Ordinal) == true;
 }

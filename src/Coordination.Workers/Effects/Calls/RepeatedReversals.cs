@@ -6,10 +6,6 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class RepeatedReversals(SessionSettings settings, StepJournal journal, EffectLedger ledger) : IReversingChildren
 {
-    private const string MayHaveFallback =
-        "The call failed, and the compensation has acted since. Repeating it may reverse the step twice.";
-    private const string FailedChild = "failed";
-
     private readonly HashSet<(string? Name, string? Generation, string? Code)> noted = [];
     private StepHistory history = new();
 
@@ -67,8 +63,8 @@ internal sealed class RepeatedReversals(SessionSettings settings, StepJournal jo
         {
             Status = EnumNames.Of(status),
             Detail =
-                isFollowed ? MayHaveFallback
-                : hasFailed ? EffectHistory.Reopened
+                isFollowed ? JournalKind.MayHaveFallback
+                : hasFailed ? JournalKind.Reopened
                 : "An operator requested the compensation again.",
         };
     }
@@ -82,7 +78,7 @@ internal sealed class RepeatedReversals(SessionSettings settings, StepJournal jo
 
     public void NoteChild(string name, string generation, bool hasFailed)
     {
-        var code = hasFailed ? FailedChild : null;
+        var code = hasFailed ? JournalKind.FailedChildCode : null;
         lock (noted)
         {
             if (noted.Count == 0)
@@ -98,7 +94,7 @@ internal sealed class RepeatedReversals(SessionSettings settings, StepJournal jo
     }
 
     private bool MayReplace(string name) =>
-        ChildNotes.LastOrDefault(record => record.Detail == name) is { Code: FailedChild } failure
+        ChildNotes.LastOrDefault(record => record.Detail == name) is { Code: JournalKind.FailedChildCode } failure
         && failure.Attempt <= RequestedAfter
         && !HasActedAfter(failure, own: null);
 
@@ -119,7 +115,7 @@ internal sealed class RepeatedReversals(SessionSettings settings, StepJournal jo
             EffectStatus.Failed or EffectStatus.Retryable => true,
             EffectStatus.NotDone => known.Code is not null || known.Failures > 0,
             EffectStatus.Unknown or EffectStatus.InDoubt or EffectStatus.GivenUp => known.Class != EffectClass.Irreversible
-                && known.Detail != MayHaveFallback,
+                && known.Detail != JournalKind.MayHaveFallback,
             _ => false,
         };
 
@@ -133,7 +129,7 @@ internal sealed class RepeatedReversals(SessionSettings settings, StepJournal jo
     private bool IsDeclared(EffectState known) =>
         ledger
             .Resumed.SkipWhile(record => record.Key != known.Key)
-            .Any(record => record is { Kind: JournalKind.Decision, Tool: StepFailures.MissingSaid } && record.Code == known.Code);
+            .Any(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.MissingTool } && record.Code == known.Code);
 
     private bool HasActedAfter(RequestState failure) =>
         !settings.UndoesEffects
@@ -152,7 +148,9 @@ internal sealed class RepeatedReversals(SessionSettings settings, StepJournal jo
             .Resumed.SkipWhile(record => !ReferenceEquals(record, failure))
             .Any(record =>
                 record is { Kind: JournalKind.Decision, Tool: JournalKind.ReversingChildTool, Code: null }
-                    ? !ChildNotes.Any(note => note.Code is FailedChild && (note.Detail, note.ArgsHash) == (record.Detail, record.ArgsHash))
+                    ? !ChildNotes.Any(note =>
+                        note.Code is JournalKind.FailedChildCode && (note.Detail, note.ArgsHash) == (record.Detail, record.ArgsHash)
+                    )
                     : record.Kind == JournalKind.Intent
                         && MayHaveActed(record.Key)
                         && (own is null || !NestedEffects.IsInside(own, record.Key!))

@@ -101,7 +101,7 @@ internal sealed class FactGate(EffectSession session)
     {
         session.Settings.Metrics.CallStopped(session.Settings.AgentType, intent.Tool.Id, stop.Asks);
         session.Journal.AddLater(
-            session.Journal.Decision(JournalKind.StoppedCallTool, StoppedCall.Describe(name, stop.Asks, stop.Reason!)) with
+            session.Journal.Decision(JournalKind.StoppedCallTool, JournalKind.StoppedCall(name, stop.Asks, stop.Reason!)) with
             {
                 ArgsHash = intent.ArgsHash,
                 Definition = DefinitionMarks.WithStoppedCall(session.Settings.Definition),

@@ -11,14 +11,9 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class NestedFailures(EffectLedger ledger, StepFailures failures)
 {
-    /// <summary>Begins the failure in an outcome's detail. The journal stores it, so it must not change.</summary>
-    private const string Mark = "A nested call failed with ";
-
     /// <summary>Returns the permanent failure that the detail of an unknown outcome keeps; null if it has none.</summary>
     public static CallVerdict? In(string? detail) =>
-        detail?.Split(Mark, 2) is [_, var failure] && failure.Split(": ", 2) is [var code, var text]
-            ? new CallVerdict(Certain: true, Retryable: false, code, text)
-            : null;
+        JournalKind.NestedFailureIn(detail) is var (code, text) ? new CallVerdict(Certain: true, Retryable: false, code, text) : null;
 
     /// <summary>Returns the call's verdict; null if its error has another cause.</summary>
     /// <param name="tool">The call's tool.</param>
@@ -58,7 +53,12 @@ internal sealed class NestedFailures(EffectLedger ledger, StepFailures failures)
                     Detail = detail,
                 }
             : nested.TrueForAll(one => one is EffectFailure { Retryable: true }) ? verdict
-            : new(Certain: false, Retryable: false, ReasonCode.NonRetryable, Text.Bounded($"{Mark}{verdict.Code}: {detail}", 500));
+            : new(
+                Certain: false,
+                Retryable: false,
+                ReasonCode.NonRetryable,
+                Text.Bounded(JournalKind.NestedFailure(verdict.Code, detail), 500)
+            );
     }
 
     /// <summary>

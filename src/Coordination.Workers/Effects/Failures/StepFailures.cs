@@ -6,7 +6,6 @@ namespace Coordination.Workers;
 internal sealed class StepFailures(StepJournal journal)
 {
     private const int MaxMissing = 20;
-    public const string MissingSaid = "missing";
 
     private readonly Lock gate = new();
     private readonly Dictionary<string, EffectFailure> open = new(StringComparer.Ordinal);
@@ -155,7 +154,7 @@ internal sealed class StepFailures(StepJournal journal)
         lock (gate)
         {
             working.Add(state.Tool);
-            if (state.Class != EffectClass.Pure || StopScopes.IsModelCall(state.Tool))
+            if (state.Class != EffectClass.Pure || JournalKind.IsModelCall(state.Tool))
             {
                 journal.Policy.ActedAfter(open.Values);
             }
@@ -178,7 +177,7 @@ internal sealed class StepFailures(StepJournal journal)
 
         unseen.Declare(failure, declared);
         journal.AddLater(
-            journal.Decision(MissingSaid, journal.Sealed(what)) with
+            journal.Decision(JournalKind.MissingTool, journal.Sealed(what)) with
             {
                 Code = failure?.Code ?? ReasonCode.Degraded,
                 ArgsHash = EffectScope.Current?.Key,
@@ -190,7 +189,7 @@ internal sealed class StepFailures(StepJournal journal)
     public void Restore(IEnumerable<JournalRecord> records, Func<string, EffectState?> find)
     {
         var declared = records.Where(record =>
-            record is { Kind: JournalKind.Decision, Tool: MissingSaid, ArgsHash: { } key }
+            record is { Kind: JournalKind.Decision, Tool: JournalKind.MissingTool, ArgsHash: { } key }
             && find(key) is { Status: EffectStatus.Succeeded } call
             && call.CalledBy == (record.Attempt, record.Epoch)
         );
@@ -214,7 +213,7 @@ internal sealed class StepFailures(StepJournal journal)
             missing.Add(text);
         }
 
-        journal.AddLater(journal.Decision(MissingSaid, text) with { Code = ReasonCode.Degraded });
+        journal.AddLater(journal.Decision(JournalKind.MissingTool, text) with { Code = ReasonCode.Degraded });
     }
 
     /// <summary>Adds what a child run's result lacks. It excuses no failure, and needs no journal record, because a replay reads the child run again.</summary>

@@ -28,18 +28,12 @@ internal sealed class HistoryWriter(
     private int stored;
 
     /// <summary>Whether the record shows that its step has a history. An export has no definitions.</summary>
-    public static bool HasHistory(JournalRecord record) => IsHistory(record) || DefinitionMarks.HasHistory(record.Definition);
-
-    /// <summary>Whether the record's result is a part of the history. An intent has no result of its own.</summary>
-    public static bool IsHistory(JournalRecord record) =>
-        record
-            is { Kind: JournalKind.Decision, Key: null, Tool: JournalKind.HistoryTool }
-                or { Kind: JournalKind.Intent, Result: not null };
+    public static bool HasHistory(JournalRecord record) => JournalKind.IsHistory(record) || DefinitionMarks.HasHistory(record.Definition);
 
     public static IEnumerable<HistoryEntry> Read(IEnumerable<JournalRecord> records) =>
         // A commit with an unknown outcome can store its record twice.
         records
-            .Where(IsHistory)
+            .Where(JournalKind.IsHistory)
             .DistinctBy(record => (record.Attempt, record.Epoch, record.ArgsHash, Encoding.UTF8.GetString(record.Result!)))
             .SelectMany(record => JsonSerializer.Deserialize<HistoryEntry[]>(record.Result, Json)!);
 

@@ -5,12 +5,6 @@ namespace Coordination.Workers;
 /// <summary>Serializes an effect's result for the journal, and notes its <see cref="ValueLoss"/> in the outcome's detail.</summary>
 internal static class ResultSerializer
 {
-    /// <summary>For a loss that the JSON shows. The first execution gets the original, so a replay may differ from it.</summary>
-    private const string Divergent = "JSON does not restore ";
-
-    /// <summary>For any other loss. Every execution gets the copy.</summary>
-    private const string Unequal = "JSON changes ";
-
     /// <summary>Adds the result to the outcome. The effect happened, so a result that cannot be stored must not make it look failed.</summary>
     public static JournalRecord Keep<T>(JournalRecord record, T result, CallNotes<T>? notes)
     {
@@ -37,12 +31,12 @@ internal static class ResultSerializer
     }
 
     /// <summary>Whether an outcome's detail says that the first execution has got another value than the journal restores.</summary>
-    public static bool IsDivergent(string? detail) => detail?.StartsWith(Divergent, StringComparison.Ordinal) is true;
+    public static bool IsDivergent(string? detail) => JournalKind.DivergentPointerIn(detail) is not null;
 
     /// <summary>Returns the loss that an outcome's detail names, if any.</summary>
     public static ValueLoss? LossIn(string? detail, Type type) =>
-        IsDivergent(detail) ? new(LossKind.Changed, detail![Divergent.Length..], type)
-        : detail?.StartsWith(Unequal, StringComparison.Ordinal) is true ? new(LossKind.Unequal, detail[Unequal.Length..], type)
+        JournalKind.DivergentPointerIn(detail) is { } pointer ? new(LossKind.Changed, pointer, type)
+        : JournalKind.UnequalMemberIn(detail) is { } member ? new(LossKind.Unequal, member, type)
         : null;
 
     private static string? DetailOf(object? result, Type type, byte[] json)
@@ -57,6 +51,6 @@ internal static class ResultSerializer
             first.Kind != LossKind.Unequal
             && losses.All(loss => loss.Kind != LossKind.Unreadable)
             && MemberAccess.ContractOf(type).Kind != JsonTypeInfoKind.None;
-        return Text.Bounded(isDivergent ? Divergent + first.Pointer : Unequal + first.Member, 500);
+        return Text.Bounded(isDivergent ? JournalKind.DivergentResult(first.Pointer) : JournalKind.UnequalResult(first.Member), 500);
     }
 }

@@ -33,7 +33,7 @@ internal sealed class ShownValues
         (scheduler.Delivered, scheduler.Repeated) = (Advance, DropOutdated);
         foreach (var record in recorded)
         {
-            if (ShownState.NameIn(record) is { } name)
+            if (JournalKind.ShownNameIn(record) is { } name)
             {
                 stored[name] = new Value(record.Result!, ShownPosition.Parse(record.ArgsHash), LastRequest: 0, scheduler.Root);
             }
@@ -125,7 +125,7 @@ internal sealed class ShownValues
     }
 
     private JournalRecord RecordOf(string name, Value value) =>
-        journal.Decision(ShownState.ToolOf(name), "") with
+        journal.Decision(JournalKind.ShownTool(name), "") with
         {
             ArgsHash = value.Position.ToString(),
             Result = value.Json,

@@ -82,7 +82,7 @@ internal sealed class Mailbox(SessionSettings settings, StepJournal journal, Sus
             }
             else if (next is not null || !(now < call.Until))
             {
-                await AppendAsync(call, call.Ended(journal, timeout is null ? ReceiveCall.None : ReceiveCall.TimedOut));
+                await AppendAsync(call, call.Ended(journal, timeout is null ? JournalKind.NoMessage : JournalKind.WaitTimedOut));
                 hasProgressed = true;
             }
             else

@@ -11,10 +11,6 @@ internal readonly record struct ReceivePosition(string Name, string? Scope, int 
 /// <summary>One check or wait for a message. The journal has a record of its result, and one before that if it had to wait.</summary>
 internal sealed class ReceiveCall
 {
-    public const string None = "none";
-    public const string TimedOut = "timed out";
-    public const string Cancelled = "cancelled";
-
     /// <summary>Counts the calls of the step from 1.</summary>
     public required int Number { get; init; }
     public required ReceivePosition Position { get; init; }
@@ -35,18 +31,11 @@ internal sealed class ReceiveCall
 
     public string Name => Position.Name;
 
-    public static bool IsRecord(JournalRecord record) =>
-        record is { Kind: JournalKind.Decision, Key: null, Args: not null, Tool: { } tool }
-        && (
-            tool.StartsWith(MessageTake.ResultPrefix, StringComparison.Ordinal)
-            || tool.StartsWith(MessageTake.WaitPrefix, StringComparison.Ordinal)
-        );
-
     /// <summary>Returns the calls that a journal records, oldest first.</summary>
     public static List<ReceiveCall> AllOf(IEnumerable<JournalRecord> journal)
     {
         var calls = new SortedDictionary<int, ReceiveCall>();
-        foreach (var record in journal.Where(IsRecord))
+        foreach (var record in journal.Where(JournalKind.IsReceive))
         {
             var notes = Notes.Of(record);
             if (!calls.TryGetValue(notes.Call, out var call))
@@ -54,7 +43,7 @@ internal sealed class ReceiveCall
                 calls[notes.Call] = call = new ReceiveCall
                 {
                     Number = notes.Call,
-                    Position = new(record.Tool![(record.Tool!.IndexOf(':', StringComparison.Ordinal) + 1)..], notes.Scope, notes.After),
+                    Position = new(JournalKind.NameAfterPrefix(record.Tool!), notes.Scope, notes.After),
                     Branch = notes.Branch,
                     Effect = notes.Effect,
                     HasKey = notes.HasKey is true,
@@ -77,14 +66,14 @@ internal sealed class ReceiveCall
     }
 
     public JournalRecord Waiting(StepJournal journal, DateTimeOffset until) =>
-        Record(journal.Decision(MessageTake.WaitPrefix + Name, $"until {until:u}"), Own with { Until = until });
+        Record(journal.Decision(JournalKind.MessageWaitTool(Name), JournalKind.WaitingUntil(until)), Own with { Until = until });
 
     public JournalRecord Ended(StepJournal journal, string outcome) =>
-        Record(journal.Decision(MessageTake.ResultPrefix + Name, outcome), Own);
+        Record(journal.Decision(JournalKind.MessageTool(Name), outcome), Own);
 
     public JournalRecord Received(StepJournal journal, StoredRunMessage message, byte[] payload) =>
         Record(
-            journal.Decision(MessageTake.ResultPrefix + Name, $"received {message.Id}"),
+            journal.Decision(JournalKind.MessageTool(Name), $"received {message.Id}"),
             Own with
             {
                 Id = message.Id,
@@ -98,7 +87,7 @@ internal sealed class ReceiveCall
 
     /// <summary>Builds the record of a message that the call passed over. It is no result, and a replay ignores it.</summary>
     public JournalRecord Skipped(StepJournal journal, StoredRunMessage message, string problem) =>
-        journal.Decision(MessageTake.ResultPrefix + Name, $"skipped {message.Id}") with
+        journal.Decision(JournalKind.MessageTool(Name), $"skipped {message.Id}") with
         {
             Code = Contracts.ReasonCode.ContractInvalid,
             Takes = new MessageTake(message.Id, problem),

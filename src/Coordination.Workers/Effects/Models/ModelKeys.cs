@@ -33,7 +33,7 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
             lock (gate)
             {
                 return ledger
-                    .Where(call => call.Status == EffectStatus.Succeeded && StopScopes.IsModelCall(call.Tool))
+                    .Where(call => call.Status == EffectStatus.Succeeded && JournalKind.IsModelCall(call.Tool))
                     .Any(call => IsUnused(call.Key));
             }
         }
@@ -51,7 +51,7 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
                 return Enumerable
                     .Range(1, ledger.Resumed.Count)
                     .Select(back => ledger.Resumed[^back])
-                    .TakeWhile(record => !Checkpoints.IsCheckpoint(record))
+                    .TakeWhile(record => !JournalKind.IsCheckpoint(record))
                     .Any(record =>
                         record is { Model: not null, Key: { } key } && IsUnused(key) && ledger.Find(key) is { IntentDetail: null }
                     );
@@ -142,7 +142,7 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
 
     private List<EffectState> InOrder(string hash)
     {
-        var count = ledger.Where(call => call.ArgsHash == hash && StopScopes.IsModelCall(call.Tool)).Count;
+        var count = ledger.Where(call => call.ArgsHash == hash && JournalKind.IsModelCall(call.Tool)).Count;
         return [.. Keys(hash).Take(count + MaxGap).Select(ledger.Find).OfType<EffectState>().Take(count)];
     }
 

@@ -9,8 +9,6 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
     /// <summary>The share of the run's token budget that may be spent on rejected responses.</summary>
     private const double MaxWaste = 0.2;
 
-    private const string QualityJudged = "quality";
-
     private readonly Lock gate = new();
     private readonly List<(PromptSubject Subject, EffectFailure Failure, int Number)> unanswered = [];
     private int failed;
@@ -70,7 +68,7 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
         }
 
         journal.AddLater(
-            journal.Decision(QualityJudged, problem is null ? "accepted" : journal.Sealed(problem)) with
+            journal.Decision(JournalKind.QualityTool, problem is null ? "accepted" : journal.Sealed(problem)) with
             {
                 Status = problem is null ? "accepted" : "rejected",
                 Code = problem is null ? null : ReasonCode.QualityRejected,
@@ -80,7 +78,7 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
 
     public EffectFailure Rejected(PromptSubject subject, string problem, string? providerCode = null)
     {
-        var failure = new EffectFailure("model@1", ReasonCode.QualityRejected, retryable: false, detail: problem)
+        var failure = new EffectFailure(JournalKind.ModelTool, ReasonCode.QualityRejected, retryable: false, detail: problem)
         {
             ProviderCode = providerCode,
         };
@@ -103,7 +101,7 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
             throw failures.Add(
                 "model:budget",
                 new EffectFailure(
-                    "model@1",
+                    JournalKind.ModelTool,
                     ReasonCode.BudgetExceeded,
                     retryable: false,
                     detail: $"{spent:N0} tokens went into answers that were refused; at most a fifth of the run's {budget:N0} may."

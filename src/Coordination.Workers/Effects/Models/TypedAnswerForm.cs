@@ -23,7 +23,7 @@ internal static class TypedAnswerForms
     public static TypedAnswerForm Of(EffectSession session)
     {
         var first = session.Resumed.FirstOrDefault(record =>
-            record.Kind == JournalKind.Intent && StopScopes.IsModelCall(record.Tool) && ModelAddress.In(record.Args) is { IsLegacy: false }
+            record.Kind == JournalKind.Intent && JournalKind.IsModelCall(record.Tool) && ModelAddress.In(record.Args) is { IsLegacy: false }
         );
         return !session.Policy.HasHistory ? TypedAnswerForm.Frozen
             : first is not null ? In(first.Args!)

@@ -8,7 +8,7 @@ internal class CheckpointHistory(EffectSession session, StepScheduler scheduler,
 {
     /// <summary>The stored values, by the number of the request that saved them.</summary>
     private readonly Dictionary<int, byte[]> stored = session
-        .Resumed.Where(Checkpoints.IsCheckpoint)
+        .Resumed.Where(JournalKind.IsCheckpoint)
         .GroupBy(record => int.Parse(record.ArgsHash!, CultureInfo.InvariantCulture))
         .ToDictionary(records => records.Key, records => records.Last().Result!);
 

@@ -13,9 +13,6 @@ internal interface ICheckpointStore
 /// <summary>Named checkpoints that a step saves for its later attempts.</summary>
 internal sealed class Checkpoints(EffectSession session, StepJournal journal, ICheckpointStore store)
 {
-    public const string TimeoutPrefix = "in time:";
-    public const string Prefix = "kept:";
-
     private const int MaxName = 100;
     private const int MaxBytes = 64 * 1024;
 
@@ -48,22 +45,12 @@ internal sealed class Checkpoints(EffectSession session, StepJournal journal, IC
             );
         }
 
-        return journal.Decision(Prefix + name, "") with
+        return journal.Decision(JournalKind.CheckpointTool(name), "") with
         {
             Result = json,
         };
     }
 
-    /// <summary>Whether the record is a checkpoint of the agent's own. The winner of a timeout is stored like one.</summary>
-    public static bool IsAgents(JournalRecord record) =>
-        record is { Kind: JournalKind.Decision, Key: null, Tool: { } tool }
-        && tool.StartsWith(Prefix, StringComparison.Ordinal)
-        && !tool.StartsWith(Prefix + TimeoutPrefix, StringComparison.Ordinal);
-
     public T Find<T>(string name, T otherwise) =>
         store.Find(name) is { } json ? AgentJson.Read<T>(JsonElement.Parse(json), AgentJson.Reading)! : otherwise;
-
-    public static bool IsCheckpoint(JournalRecord record) =>
-        record is { Kind: JournalKind.Decision, Key: null, Result: not null, Tool: { } tool }
-        && tool.StartsWith(Prefix, StringComparison.Ordinal);
 }

@@ -10,7 +10,6 @@ namespace Coordination.Workers;
 /// <param name="journal">Null for an inline agent.</param>
 internal sealed class QuestionIds(StepJournal? journal)
 {
-    private const string Kind = "question";
     private const int MaxLength = 100;
 
     private readonly Lock gate = new();
@@ -57,7 +56,9 @@ internal sealed class QuestionIds(StepJournal? journal)
             {
                 foreach (var use in mine.Where(use => !recorded.Contains(use with { HasSiblings = false })))
                 {
-                    journal?.AddLater(journal.Decision(Kind, $"{use.Number} {use.Text} {use.Effect} {use.Call} {use.Id}"));
+                    journal?.AddLater(
+                        journal.Decision(JournalKind.QuestionTool, $"{use.Number} {use.Text} {use.Effect} {use.Call} {use.Id}")
+                    );
                     Remember(use);
                 }
             }
@@ -68,7 +69,7 @@ internal sealed class QuestionIds(StepJournal? journal)
     {
         lock (gate)
         {
-            foreach (var record in records.Where(record => record is { Kind: JournalKind.Decision, Key: null, Tool: Kind }))
+            foreach (var record in records.Where(JournalKind.IsQuestionNumber))
             {
                 if (record.Detail?.Split(' ', 5) is [var number, var text, var effect, var call, var id])
                 {

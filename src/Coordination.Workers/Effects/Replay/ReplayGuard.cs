@@ -58,7 +58,7 @@ internal sealed class ReplayGuard(
         lock (gate)
         {
             received.Add(state.Key);
-            if (state.Class == EffectClass.Pure && StopScopes.IsModelCall(state.Tool) && state.CalledBy.CompareTo(newestAnswer) > 0)
+            if (state.Class == EffectClass.Pure && JournalKind.IsModelCall(state.Tool) && state.CalledBy.CompareTo(newestAnswer) > 0)
             {
                 newestAnswer = state.CalledBy;
             }
@@ -133,7 +133,7 @@ internal sealed class ReplayGuard(
                 effect =>
                     effect.CalledBy.CompareTo(newestAnswer) < 0
                     && effect.Status is not (EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone)
-                    && StopScopes.NameOfTool(effect.Tool) == StopScopes.NameOfTool(intent.Tool.Id)
+                    && JournalKind.NameOfTool(effect.Tool) == JournalKind.NameOfTool(intent.Tool.Id)
             );
             return earlier.Count == 0 || IsAllowed(earlier, intent) ? [] : earlier;
         }

@@ -5,19 +5,14 @@ namespace Coordination.Workers;
 /// <summary>The times, ids and random numbers that an agent takes from its context. A replay gets the same values.</summary>
 internal sealed class TakenValues(StepJournal journal, Func<double> random)
 {
-    public const string Time = "now";
-    public const string Id = "id";
-    public const string Number = "random";
-    public const string SleepEnd = "sleep";
-
     /// <summary>Returns the tool under which the journal shows a request's value; null if it does not.</summary>
     public static string? ToolOf(Request request) =>
         (request.Kind, request.Name) switch
         {
-            (RequestKind.Value, nameof(Now)) => Time,
-            (RequestKind.Value, nameof(NewId)) => Id,
-            (RequestKind.Value, nameof(NextRandom)) => Number,
-            (RequestKind.Sleep, _) => SleepEnd,
+            (RequestKind.Value, nameof(Now)) => JournalKind.TimeTool,
+            (RequestKind.Value, nameof(NewId)) => JournalKind.IdTool,
+            (RequestKind.Value, nameof(NextRandom)) => JournalKind.RandomTool,
+            (RequestKind.Sleep, _) => JournalKind.SleepTool,
             _ => null,
         };
 

@@ -73,7 +73,7 @@ internal sealed class DivergenceEvidence(StepHistory history, DefaultMatcher mat
             acts.Exists(act =>
                 act.Request.Kind == call.Kind
                 && call.Kind == RequestKind.Effect
-                && StopScopes.NameOfTool(act.Request.Name) == StopScopes.NameOfTool(call.Name)
+                && JournalKind.NameOfTool(act.Request.Name) == JournalKind.NameOfTool(call.Name)
             )
             || (
                 acts.TrueForAll(act => act.Request.Kind == RequestKind.Effect)

@@ -8,9 +8,6 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class Fallbacks(StepJournal journal)
 {
-    private const string Taken = "fallback";
-    private const string Revoked = "fallback-revoked";
-
     private readonly Lock gate = new();
     private readonly List<JournalRecord> earlier = [];
     private readonly HashSet<EffectFailure> recorded = [];
@@ -24,7 +21,13 @@ internal sealed class Fallbacks(StepJournal journal)
             if (failure is { Retryable: true, Key: { } key } && recorded.Add(failure))
             {
                 var wait = (long?)failure.RetryAfter?.TotalMilliseconds;
-                journal.AddLater(journal.Decision(Taken, failure.Detail ?? "") with { ArgsHash = $"{key} {wait}", Code = failure.Code });
+                journal.AddLater(
+                    journal.Decision(JournalKind.FallbackTool, failure.Detail ?? "") with
+                    {
+                        ArgsHash = $"{key} {wait}",
+                        Code = failure.Code,
+                    }
+                );
             }
         }
     }
@@ -47,7 +50,7 @@ internal sealed class Fallbacks(StepJournal journal)
             foreach (var failure in recorded.Where(failure => !followed.Contains(failure) || SdkErrors.Wraps(error, failure)).ToList())
             {
                 recorded.Remove(failure);
-                journal.AddLater(journal.Decision(Revoked, failure.Tool) with { ArgsHash = $"{failure.Key} " });
+                journal.AddLater(journal.Decision(JournalKind.RevokedFallbackTool, failure.Tool) with { ArgsHash = $"{failure.Key} " });
             }
         }
     }
@@ -82,9 +85,9 @@ internal sealed class Fallbacks(StepJournal journal)
     {
         lock (gate)
         {
-            foreach (var record in records.Where(record => record is { Kind: JournalKind.Decision, Key: null, Tool: Taken or Revoked }))
+            foreach (var record in records.Where(JournalKind.IsAboutFallback))
             {
-                if (record.Tool == Taken)
+                if (record.Tool == JournalKind.FallbackTool)
                 {
                     earlier.Add(record);
                 }

@@ -7,9 +7,9 @@ internal sealed class LegacyCheckpoints(EffectSession session) : ICheckpointStor
 {
     private readonly ConcurrentDictionary<string, byte[]> values = new(
         session
-            .Resumed.Where(Checkpoints.IsCheckpoint)
+            .Resumed.Where(JournalKind.IsCheckpoint)
             .GroupBy(
-                record => record.Tool![Checkpoints.Prefix.Length..],
+                record => JournalKind.NameAfterPrefix(record.Tool!),
                 (name, all) => KeyValuePair.Create(name, all.Last().Result!),
                 StringComparer.Ordinal
             ),

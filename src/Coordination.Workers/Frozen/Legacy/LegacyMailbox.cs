@@ -5,7 +5,7 @@ internal sealed class LegacyMailbox(Mailbox mailbox, SessionSettings settings, S
 {
     public async Task<RunMessage<T>?> ReceiveAsync<T>(PendingCall pending, ReceiveCall call, TimeSpan? timeout)
     {
-        if (call.Outcome == ReceiveCall.Cancelled)
+        if (call.Outcome == JournalKind.WaitCancelled)
         {
             // The call lost a race, whose winner is about to be replayed.
             using var limit = new CancellationTokenSource(Mailbox.InSlot, settings.Time);
@@ -23,7 +23,7 @@ internal sealed class LegacyMailbox(Mailbox mailbox, SessionSettings settings, S
         catch (OperationCanceledException)
             when (pending.Token.IsCancellationRequested && !settings.Stop.IsCancellationRequested && !suspension.BlocksCaller)
         {
-            var cancelled = call.Ended(journal, ReceiveCall.Cancelled);
+            var cancelled = call.Ended(journal, JournalKind.WaitCancelled);
             journal.AddLater(cancelled);
             call.Apply(cancelled);
             throw;

@@ -53,7 +53,7 @@ internal sealed class LegacyReplay : DefaultReplay
 
     public override string TakeValue(Request request, Func<string> make) => values.Take(TakenValues.ToolOf(request)!, make);
 
-    public override string EndOfSleep(string end) => values.Take(TakenValues.SleepEnd, () => end);
+    public override string EndOfSleep(string end) => values.Take(JournalKind.SleepTool, () => end);
 
     public override string NewMessageId() =>
         EffectScope.Current is { } effect ? $"{effect.Key}-{receives.Count("sent")}" : base.NewMessageId();
@@ -90,12 +90,12 @@ internal sealed class LegacyReplay : DefaultReplay
         try
         {
             var (sleep, result) = (startSleep(race.Token), wait(race.Token));
-            if (Session.Kept.Find<bool?>(Checkpoints.TimeoutPrefix + name, null) is not { } inTime)
+            if (Session.Kept.Find<bool?>(JournalKind.CheckpointOfTimeout(name), null) is not { } inTime)
             {
                 inTime = await Task.WhenAny(result, sleep) == result;
                 cancellationToken.ThrowIfCancellationRequested();
                 // Throws if a suspension has ended the race.
-                await Session.Kept.KeepAsync(Checkpoints.TimeoutPrefix + name, inTime);
+                await Session.Kept.KeepAsync(JournalKind.CheckpointOfTimeout(name), inTime);
             }
 
             return inTime ? await result : throw TimeLimits.Passed(name, limit);
@@ -175,6 +175,6 @@ internal sealed class LegacyReplay : DefaultReplay
 
     private static bool IsOlderAnswer(EffectState call) =>
         call is { Class: EffectClass.Pure, Status: EffectStatus.Succeeded or EffectStatus.Failed, Calls: > 0 }
-        && StopScopes.IsModelCall(call.Tool)
+        && JournalKind.IsModelCall(call.Tool)
         && ModelAddress.In(call.Args) is null or { IsLegacy: true };
 }

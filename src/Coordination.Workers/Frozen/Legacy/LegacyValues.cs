@@ -38,16 +38,7 @@ internal sealed class LegacyValues(StepJournal journal, Suspension suspension)
     {
         lock (gate)
         {
-            foreach (
-                var record in records.Where(r =>
-                    r
-                        is {
-                            Kind: JournalKind.Decision,
-                            Key: null,
-                            Tool: TakenValues.Time or TakenValues.Id or TakenValues.Number or TakenValues.SleepEnd
-                        }
-                )
-            )
+            foreach (var record in records.Where(JournalKind.IsTakenValue))
             {
                 earlier.AddLast((record.Tool!, record.ArgsHash, record.Detail ?? ""));
             }
