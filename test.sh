@@ -8,8 +8,8 @@ usage() {
 usage: ./test.sh
        ./test.sh --quick [PROJECT]
        ./test.sh --check
-       ./test.sh [--all] [--unit | --containers | --native | --both] [--shard I/N] [--full [SUITE]] [--unsteady NAME…]
-                 [--requirements] [--servers] [--help]
+       ./test.sh [--all] [--unit | --containers | --native | --both] [--shard I/N] [--full [SUITE] | --full wide SUBJECT]
+                 [--unsteady NAME…] [--requirements] [--servers] [--help]
 
 The short run, without an option, takes under ten minutes on two cores. It makes a Debug build, and runs most server-free tests and,
 on real RabbitMQ and PostgreSQL, a test of each guarantee in the README. The servers run in containers if a Docker engine
@@ -17,7 +17,7 @@ is available. Otherwise they are private processes, whose packages are installed
 
 The following options make a Release build with the analyzers and the monitor's page, and check the formatting. They install
 Node.js, ShellCheck and, except for --check and --unit, Chromium, its fonts, PgBouncer, nginx and Python's pika with apt-get if these
-are missing. All but --check also install promtool. The tests against a real model server, which --all and the suite "models" include, use the llama-server in
+are missing. All but --check also install promtool. The tests against a real model server, which --all and the suites "wide" and "models" include, use the llama-server in
 COORDINATION_LLAMA_SERVER or on the PATH. Without one, micromamba installs it from conda-forge into artifacts/llama (1 GB).
 These options also check and test both SDKs. Unless COORDINATION_PYTHON and COORDINATION_PYTHON_LANGGRAPH name interpreters,
 micromamba installs the two environments of sdks/python into artifacts/python and artifacts/python-langgraph (600 MB).
@@ -28,7 +28,7 @@ in Chromium. Of several shards, the last does that.
 
   --check         what to run before a commit, in about five minutes: formatting, an incremental build of every project, the
                   tests of the code's structure and of the manual's pages, and every other quick test that needs no server
-  --all           every test except the extended suites, in about 75 minutes on two cores; the servers are chosen as for the short run
+  --all           every test except the extended suites, in 20 to 45 minutes on two cores; the servers are chosen as for the short run
   --containers    --all in containers; fails without a Docker engine
   --native        --all on private server processes, without the tests that need containers
   --both          --all in containers, and on private processes the tests that depend on a server's version or start
@@ -43,6 +43,7 @@ in Chromium. Of several shards, the last does that.
 
   --full SUITE    one extended suite alone, in under an hour. Without uncommitted changes, its result is recorded in
                   tests/extended-suites.tsv and docs/reference/guarantees.md:
+                    wide        the slow regular tests: most pages of the monitor, packaging, supervision, failover and older releases
                     faults      100,000 messages and 200 random faults
                     matrix      1,000 processes killed around effects and child runs
                     ballots     1,000 hosts killed during ballots
@@ -66,6 +67,8 @@ in Chromium. Of several shards, the last does that.
                     kubernetes  the Helm chart on a cluster: upgrades, deleted pods, a broken release and scaling, under load
                     native      all broker and database tests on native servers
                     newest      the tests that depend on a server's version, on PostgreSQL 18 and RabbitMQ 4.2
+                  "wide" takes a SUBJECT, such as Gateway or Monitor.Browser: it then runs only that test project's part,
+                  and records nothing. An unknown subject lists the others.
                   "kubernetes" needs Docker, KUBECONFIG and COORDINATION_KUBERNETES_LOAD: see CONTRIBUTING.md.
                   "newest" installs its servers into artifacts/newest-servers with micromamba, from conda-forge. If
                   COORDINATION_TEST_RABBITMQ and COORDINATION_TEST_POSTGRES name running servers, it uses those instead,
@@ -92,7 +95,7 @@ trap 'exit 130' INT
 say() { printf '%s %s\n' "$(date +%T)" "$*"; }
 die() { printf 'test.sh: %s\n' "$*" >&2; exit 2; }
 
-want=auto all=no shard='' project='' only_servers=no requirements=no full=no part='' unsteady=() with_site=no
+want=auto all=no shard='' project='' only_servers=no requirements=no full=no part='' subject='' unsteady=() with_site=no
 short=no
 [ $# -gt 0 ] || short=yes
 while [ $# -gt 0 ]; do
@@ -112,7 +115,8 @@ while [ $# -gt 0 ]; do
     --full)
         [ $full = no ] || die "--full takes one suite, or none for all"
         full=yes
-        case ${2:-} in '' | -*) ;; *) part=$2; shift ;; esac ;;
+        case ${2:-} in '' | -*) ;; *) part=$2; shift ;; esac
+        if [ "$part" = wide ]; then case ${2:-} in '' | -*) ;; *) subject=$2; shift ;; esac; fi ;;
     --unsteady)
         shift
         [[ $# -gt 0 && " $*" != *" --"* ]] || die "--unsteady needs the names of tests, and must be the last option"
@@ -453,6 +457,8 @@ build() {
     say "building"
     side_by_side install_and_check compile
     # The Release build has installed what the page needs, and checked its types.
+    # One subject of a suite is run to check a change quickly, so the tests of the SDKs and the page are left to --all.
+    [ -z "$subject" ] || return 0
     case $shard in
     '' | 1/*) side_by_side test_python test_javascript ;;
     *) side_by_side test_site test_only_page ;;
@@ -527,7 +533,7 @@ fi
 
 install_tools() {
     prepare_servers
-    if [ $all = yes ] || [ -z "$part" ] || [ "$part" = models ]; then install_model_server; fi
+    if [ $all = yes ] || [ -z "$part" ] || [ "$part" = models ] || [ "$part" = wide ]; then install_model_server; fi
     install_browser
     install_pika
     install_pgbouncer
@@ -551,6 +557,10 @@ if [ $all = yes ] || [ -z "$part" ]; then
     [ $code != 2 ] || exit 2
     [ -n "$shard" ] || git rev-parse HEAD >"$results/full/commit" 2>/dev/null || true
 fi
-if [ $full = yes ]; then "$run" full "$suite_servers" ${part:+"$part"} || code=$?; fi
+if [ $full = yes ]; then
+    # The other suites start the command as users get it.
+    [ "$part" != wide ] || export COORDINATION_BIN=$sdk_tool
+    "$run" full "$suite_servers" ${part:+"$part"} ${subject:+"$subject"} || code=$?
+fi
 if [ $requirements = yes ]; then "$run" requirements || true; fi
 exit $code

@@ -20,6 +20,7 @@ jobs:
       fail-fast: false
       matrix:
         suite:
+          - wide
           - faults
           - matrix
           - ballots

@@ -17,12 +17,12 @@ jobs:
   test:
     name: ./test.sh ${{ matrix.options }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 75
     strategy:
       fail-fast: false
       matrix:
-        # The short run, and everything that .ci/run runs, in four parts.
-        options: ["", --both --shard 1/4, --both --shard 2/4, --both --shard 3/4, --both --shard 4/4]
+        # The short run, what .ci/run runs in two parts with native servers too, and the slow tests that it omits.
+        options: ["", --both --shard 1/2, --both --shard 2/2, --full wide]
     steps:
       - uses: actions/checkout@v7
         with:

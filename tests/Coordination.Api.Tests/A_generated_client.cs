@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Api.Tests;
 
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class A_generated_client(ChatApplication desk)
 {
     private const string Pydantic = """

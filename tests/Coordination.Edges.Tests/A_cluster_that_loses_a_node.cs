@@ -11,6 +11,7 @@ namespace Coordination.Edges.Tests;
 [Trait("needs", "containers")]
 [Collection(Alone.Name)]
 [Trait("run", "alone")]
+[Trait("tier", "wide")]
 public sealed class A_cluster_that_loses_a_node
 {
     [Fact]

@@ -11,6 +11,7 @@ namespace Coordination.Edges.Tests;
 /// </summary>
 [Trait("needs", "servers")]
 [Trait("run", "alone")]
+[Trait("tier", "wide")]
 public sealed class A_database_that_fails_over
 {
     [Fact]

@@ -9,6 +9,7 @@ namespace Coordination.Edges.Tests;
 [Trait("depends", "server-version")]
 [Trait("depends", "server-start")]
 [Trait("run", "alone")]
+[Trait("tier", "wide")]
 public sealed class A_database_that_restarts
 {
     [Theory]

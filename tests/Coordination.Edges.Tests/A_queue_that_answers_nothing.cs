@@ -5,6 +5,7 @@ namespace Coordination.Edges.Tests;
 
 /// <summary>One queue of a sound broker hangs, as after a crash while it was made. It holds up what is for it, and nothing else.</summary>
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class A_queue_that_answers_nothing(OwnBroker own) : IClassFixture<OwnBroker>
 {
     private const string Silent = "edge-silent";

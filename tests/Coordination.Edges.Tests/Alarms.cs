@@ -9,6 +9,7 @@ namespace Coordination.Edges.Tests;
 /// </summary>
 [Trait("needs", "servers")]
 [Trait("run", "alone")]
+[Trait("tier", "wide")]
 public sealed class Alarms(OwnBroker own) : IClassFixture<OwnBroker>
 {
     private const string Answers = "edge-answers";

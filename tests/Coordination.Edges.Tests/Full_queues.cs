@@ -11,6 +11,7 @@ namespace Coordination.Edges.Tests;
 [Collection(Alone.Name)]
 [Trait("depends", "server-version")]
 [Trait("run", "alone")]
+[Trait("tier", "wide")]
 public sealed class Full_queues
 {
     private const string Full = "edge-full";

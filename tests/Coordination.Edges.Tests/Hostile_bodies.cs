@@ -8,6 +8,7 @@ namespace Coordination.Edges.Tests;
 /// <summary>M13, M14, M20: what a stranger may write as a body. None of it reaches a handler, each is parked once, and healthy neighbours run once each.</summary>
 [Trait("needs", "servers")]
 [Trait("kind", "security")]
+[Trait("tier", "wide")]
 public sealed class Hostile_bodies
 {
     private const string Valid = """{"runId":"0198c5a0-7c1e-7d52-9a3b-2f6d1e0c4b5b","stepId":"one","attempt":1""";

@@ -9,6 +9,7 @@ namespace Coordination.Edges.Tests;
 [Trait("needs", "containers")]
 [Trait("run", "alone")]
 [Trait("kind", "security")]
+[Trait("tier", "wide")]
 public sealed class Shipped_broker_settings(ShippedBroker shipped) : IClassFixture<ShippedBroker>
 {
     private const string Agent = "coordination-agent";

@@ -13,6 +13,7 @@ namespace Coordination.EndToEnd.Tests;
 /// <summary>Business commits while nobody takes messages, and what arrives afterwards.</summary>
 [Trait("needs", "servers")]
 [Trait("run", "alone")]
+[Trait("tier", "wide")]
 public sealed class A_broker_that_is_away
 {
     private const string EndpointName = "arrivals";

@@ -6,6 +6,7 @@ namespace Coordination.EndToEnd.Tests;
 [Trait("kind", "counterexample")]
 [Trait("run", "alone")]
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class A_killed_sample
 {
     private const int Tickets = 60;

@@ -4,6 +4,7 @@ namespace Coordination.EndToEnd.Tests;
 
 /// <summary>The sample's refund ballot as a user starts it: first the majority that pays, then the policy that does not.</summary>
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class Disputed_refunds
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);

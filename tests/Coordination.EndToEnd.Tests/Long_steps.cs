@@ -12,6 +12,7 @@ namespace Coordination.EndToEnd.Tests;
 
 /// <summary>Steps that run when the broker has long taken back every delivery that was not acknowledged.</summary>
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class Long_steps
 {
     private static readonly TimeSpan Ready = TimeSpan.FromSeconds(60);

@@ -11,6 +11,7 @@ namespace Coordination.Faults.Tests;
 [Collection(Fleets.OneAtATime)]
 [Trait("kind", "counterexample")]
 [Trait("run", "alone")]
+[Trait("tier", "wide")]
 public sealed class A_fleet_under_faults
 {
     // The targeted faults kill hosts and feeders. A_broker_that_is_away, A_cluster_that_loses_a_node, Missing_queues and Alarms have the faults of the broker.

@@ -11,6 +11,7 @@ namespace Coordination.Faults.Tests;
 [Trait("needs", "servers")]
 [Trait("kind", "counterexample")]
 [Trait("run", "alone")]
+[Trait("tier", "wide")]
 public sealed class A_step_of_twelve_effects_killed_at_each
 {
     private const int Effects = 12;

@@ -6,6 +6,7 @@ namespace Coordination.Host.Tests;
 
 /// <summary>One host on real servers, no agents: the commands beside it see and steer what it does.</summary>
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class When_a_host_runs : IAsyncLifetime
 {
     private const string Plan = """

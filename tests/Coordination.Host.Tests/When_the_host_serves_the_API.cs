@@ -12,6 +12,7 @@ using Generic = Microsoft.Extensions.Hosting.Host;
 
 namespace Coordination.Host.Tests;
 
+[Trait("tier", "wide")]
 public sealed class When_the_host_serves_the_API : IDisposable
 {
     private const string Hash = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";

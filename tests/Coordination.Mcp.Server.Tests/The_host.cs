@@ -3,6 +3,7 @@ using Npgsql;
 
 namespace Coordination.Mcp.Server.Tests;
 
+[Trait("tier", "wide")]
 public sealed class The_host(EmbeddedServer server)
 {
     [Fact, Trait("needs", "servers")]

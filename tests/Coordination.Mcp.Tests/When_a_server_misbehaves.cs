@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Mcp.Tests;
 
+[Trait("tier", "wide")]
 public sealed class When_a_server_misbehaves
 {
     [Theory]

@@ -4,6 +4,7 @@ using Coordination.Testing.Providers;
 
 namespace Coordination.Mcp.Tests;
 
+[Trait("tier", "wide")]
 public sealed class When_a_worker_is_killed
 {
     [Fact]

@@ -5,6 +5,7 @@ namespace Coordination.Packages.Tests;
 
 /// <summary>The service in <c>ShopService</c>, built on the packages with default project settings.</summary>
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class An_existing_service(An_existing_service.Built shop) : IClassFixture<An_existing_service.Built>
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

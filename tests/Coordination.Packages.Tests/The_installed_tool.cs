@@ -5,6 +5,7 @@ namespace Coordination.Packages.Tests;
 
 /// <summary>The command line installed from its package, and the agent that the readme of the package Coordination shows, on real servers.</summary>
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class The_installed_tool(Feed feed)
 {
     private const string Plan = """

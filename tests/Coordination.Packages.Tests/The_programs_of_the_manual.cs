@@ -4,6 +4,7 @@ using Coordination.Testing;
 namespace Coordination.Packages.Tests;
 
 /// <summary>Every whole program of C# that the manual shows, built on the packages that its page has the reader add.</summary>
+[Trait("tier", "wide")]
 public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder folder) : IClassFixture<The_programs_of_the_manual.Folder>
 {
     [Theory]

@@ -6,6 +6,7 @@ namespace Coordination.Packages.Tests;
 /// Runs the release workflow's script on an archive of the command and the SDK that are already built. <see cref="The_archive"/> runs it
 /// on the self-contained archive, which takes minutes to build.
 /// </summary>
+[Trait("tier", "wide")]
 public sealed class The_smoke_test_of_a_release : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);

@@ -8,6 +8,7 @@ namespace Coordination.Telemetry.Tests;
 
 /// <summary>Two steps compete for a run's messages in worker processes, of which two are killed.</summary>
 [Trait("needs", "servers"), Trait("kind", "counterexample"), Trait("req", "WAL-04")]
+[Trait("tier", "wide")]
 public sealed class Messages_to_a_killed_worker
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(90);

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Coordination.TestRun;
 
 /// <summary>Where the time of a run went. Classes run in parallel, so their seconds add up to more than the run took.</summary>
-internal sealed class ClassTimes(IEnumerable<ProjectResult> results)
+internal sealed class ClassTimes(IReadOnlyList<ProjectResult> results, double scale = 1)
 {
     public const string FileName = "class-times.tsv";
 
@@ -18,11 +18,23 @@ internal sealed class ClassTimes(IEnumerable<ProjectResult> results)
         from test in result.Tests
         group test.Seconds by (Class: test.Method[..Math.Max(0, test.Method.LastIndexOf('.'))], result.Part) into tests
         orderby tests.Sum() descending
-        select (tests.Key.Class, tests.Key.Part, tests.Count(), tests.Sum()),
+        select (tests.Key.Class, tests.Key.Part, tests.Count(), tests.Sum() * scale),
     ];
 
     public IEnumerable<string> Slowest() =>
         Section("slowest test classes:", classes.Select(one => $"{one.Seconds, 8:0.0} s  {one.Class} ({one.Part})"));
+
+    /// <summary>Converts the times to those of the machine that made a table, by the median ratio of the classes whose times are long enough to compare.</summary>
+    public ClassTimes ScaledTo(IEnumerable<string> table)
+    {
+        var before = SecondsIn(table);
+        var ratios = classes
+            .Where(one => one.Seconds >= 1 && before[one.Class].Any(seconds => seconds >= 1))
+            .Select(one => before[one.Class].Max() / one.Seconds)
+            .Order()
+            .ToList();
+        return ratios.Count == 0 ? this : new ClassTimes(results, scale * ratios[ratios.Count / 2]);
+    }
 
     /// <summary>Returns the lines of the file, in an order that keeps its changes readable.</summary>
     public IEnumerable<string> Table() =>
@@ -34,11 +46,7 @@ internal sealed class ClassTimes(IEnumerable<ProjectResult> results)
     /// <summary>Lists the classes that took much longer than in an earlier table, or are slow and new. The list never fails a run.</summary>
     public IEnumerable<string> SlowerThan(IEnumerable<string> table)
     {
-        // A class runs in another part on a machine with other servers.
-        var before = table
-            .Select(line => line.Split('\t'))
-            .Where(cells => cells.Length == 4)
-            .ToLookup(cells => cells[0], cells => double.TryParse(cells[3], CultureInfo.InvariantCulture, out var seconds) ? seconds : 0);
+        var before = SecondsIn(table);
         return Section(
             $"much slower than in tests/{FileName}:",
             from one in classes
@@ -47,6 +55,13 @@ internal sealed class ClassTimes(IEnumerable<ProjectResult> results)
             select $"{one.Seconds, 8:0.0} s  {one.Class} ({one.Part}), {(before.Contains(one.Class) ? $"was {earlier:0.0} s" : "new")}"
         );
     }
+
+    /// <summary>Ignores the parts, because a class runs in another part on a machine with other servers.</summary>
+    private static ILookup<string, double> SecondsIn(IEnumerable<string> table) =>
+        table
+            .Select(line => line.Split('\t'))
+            .Where(cells => cells.Length == 4)
+            .ToLookup(cells => cells[0], cells => double.TryParse(cells[3], CultureInfo.InvariantCulture, out var seconds) ? seconds : 0);
 
     private static IEnumerable<string> Section(string heading, IEnumerable<string> lines) =>
         lines.Take(Listed).ToList() is [_, ..] listed ? [heading, .. listed] : [];

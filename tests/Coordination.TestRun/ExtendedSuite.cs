@@ -5,9 +5,12 @@ namespace Coordination.TestRun;
 /// <summary>Tests that take too long for every commit. Each suite runs by itself, in under an hour.</summary>
 /// <param name="Name">The argument of <c>./test.sh --full</c>.</param>
 /// <param name="Description">What the suite does, as the help and the manual show it.</param>
-/// <param name="Selections">Its tests. The suites that repeat regular tests on other servers have none.</param>
+/// <param name="Selections">Its tests. The suites that select regular tests from all programs have none.</param>
 internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyList<SuiteSelection> Selections)
 {
+    /// <summary>The regular tests with the trait tier=wide, which are too slow for every commit.</summary>
+    public const string Wide = "wide";
+
     /// <summary>Repeats every test that needs a server on native servers.</summary>
     public const string Native = "native";
 
@@ -19,6 +22,7 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
 
     public static readonly IReadOnlyList<ExtendedSuite> All =
     [
+        new(Wide, "the slow regular tests: most pages of the monitor, packaging, supervision, failover and older releases", []),
         new("faults", "100,000 messages and 200 random faults", [Fleets("A_fleet_under_faults")]),
         new(
             "matrix",
@@ -126,7 +130,7 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
         servers switch
         {
             ServerKinds.Running => false,
-            ServerKinds.Native => !Selections.Any(selection => selection.NeedsContainers),
+            ServerKinds.Native => Name != Wide && !Selections.Any(selection => selection.NeedsContainers),
             _ => true,
         };
 

@@ -8,8 +8,9 @@ const string Usage = """
     Coordination.TestRun short SERVERS                 the quick server-free tests, and the smoke tests on these servers
     Coordination.TestRun check                         the tests of structure and pages, and the quick server-free tests
     Coordination.TestRun unit                          what needs no server
-    Coordination.TestRun ordinary SERVERS [SERVERS]    everything on the first kind (containers, native), what depends on a server's version or start on the second
+    Coordination.TestRun ordinary SERVERS [SERVERS]    all but the extended suites on the first kind (containers, native), what depends on a server's version or start on the second
     Coordination.TestRun full SERVERS [SUITE]          the extended suites, or one of them
+    Coordination.TestRun full SERVERS wide SUBJECT     one program's part of the suite wide
     Coordination.TestRun unsteady SERVERS NAME…        these tests, twenty times each
     Coordination.TestRun requirements                  each requirement with its tests, from the last run
     A final "--shard I/N" selects every Nth program, beginning with the Ith.
@@ -68,6 +69,7 @@ try
             [suite],
             kind
         ),
+        ["full", var kind, ExtendedSuite.Wide, var subject] => RunSubjectAsync(subject, kind),
         ["unsteady", var kind, _, ..] => RunAsync(Schedule.Repeated(programs, kind, args[2..])),
         _ => null,
     };
@@ -103,6 +105,17 @@ Task<Verdict> RunSuitesAsync(IReadOnlyList<ExtendedSuite> suites, string kind)
     ).RunAsync(suites, kind);
 }
 
+// A part of a suite records no result.
+Task<Verdict> RunSubjectAsync(string subject, string kind)
+{
+    var subjects = Schedule.SubjectsOfWide(programs);
+    if (!subjects.TryGetValue(subject, out var program))
+        throw new InvalidDataException(
+            $"the suite wide has no subject \"{subject}\". It has {string.Join(", ", subjects.Keys.Order(StringComparer.Ordinal))}."
+        );
+    return RunAsync(Schedule.Extended([program], kind, ExtendedSuite.All.Single(suite => suite.Name == ExtendedSuite.Wide)));
+}
+
 // --unsteady looks for flaky tests, so it retries no failure.
 Task<Verdict> RunPhasesAsync(IReadOnlyList<Phase> phases) =>
     new TestRuns(new PartRun(results, TimeSpan.FromSeconds(seconds), servers.AddressesAsync) { CleanUp = servers.CleanUpAsync }).RunAsync(
@@ -116,8 +129,10 @@ IEnumerable<string> TimesOf(Verdict verdict)
     var committed = Path.Combine(root, "tests", ClassTimes.FileName);
     if (args[0] != "ordinary")
         return times.Slowest();
-    File.WriteAllLines(Path.Combine(Directory.CreateDirectory(results).FullName, ClassTimes.FileName), times.Table());
-    return times.Slowest().Concat(File.Exists(committed) ? times.SlowerThan(File.ReadLines(committed)) : []);
+    var table = File.Exists(committed) ? File.ReadAllLines(committed) : [];
+    var scaled = times.ScaledTo(table);
+    File.WriteAllLines(Path.Combine(Directory.CreateDirectory(results).FullName, ClassTimes.FileName), scaled.Table());
+    return times.Slowest().Concat(scaled.SlowerThan(table));
 }
 
 IEnumerable<string> SlowClasses() =>

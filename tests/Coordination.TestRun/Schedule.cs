@@ -5,6 +5,7 @@ namespace Coordination.TestRun;
 /// needs=servers, needs=model-server, needs=browser and needs=containers say what a test cannot do without; run=alone that it measures time or kills processes;
 /// depends=server-version that another version of a server may make it end otherwise, depends=server-start that the way a server is started may; long=NAME that it belongs to that extended suite only.
 /// The short run includes a server test with tier=smoke, and omits a server-free test with tier=ci or tier=check. --check omits only tier=ci.
+/// --all leaves tier=wide to the suite of that name.
 /// </summary>
 internal static class Schedule
 {
@@ -13,6 +14,7 @@ internal static class Schedule
 
     /// <summary>So many where they wait for servers that come and go.</summary>
     private const int Waiting = 3;
+    private const string WideTier = "tier=wide";
     private const string Short = "long!=*";
     private const string Shared = "run!=alone";
     private const string Alone = "run=alone";
@@ -54,8 +56,8 @@ internal static class Schedule
     }
 
     /// <summary>
-    /// Everything on one kind of server and, where there is a second kind, what depends on the server there: on its version and start, or, where both kinds are of the
-    /// same versions (<paramref name="alike"/>), on its start.
+    /// All but the extended suites on one kind of server and, where there is a second kind, what depends on the server there: on its version and start, or, where both
+    /// kinds are of the same versions (<paramref name="alike"/>), on its start. That includes tier=wide, whose suite uses only one kind.
     /// </summary>
     public static IReadOnlyList<Phase> Ordinary(
         IReadOnlyList<TestProgram> programs,
@@ -64,46 +66,15 @@ internal static class Schedule
         bool alike = false
     )
     {
-        string[] here = first == ServerKinds.Native ? [Short, AnyServer] : [Short];
-        string[] there = [Short, AnyServer, alike ? "depends=server-start" : "depends=server-version"];
-        TestProgram[] idle = [.. programs.Where(program => program.IsIdle)];
-        TestProgram[] busy = [.. programs.Where(program => !program.IsIdle)];
-        return
-        [
-            new(
-                "side by side",
-                SideBySide,
-                [
-                    .. programs.SelectMany(program =>
-                        Parts([program], first, first, [.. here, Shared]).Concat(Parts([program], second, $"{second}", [.. there, Shared]))
-                    ),
-                ]
-            )
-            {
-                Expects = [.. programs.Select(program => program.Name)],
-            },
-            new(
-                "alone, mostly waiting",
-                Waiting,
-                [
-                    .. first == ServerKinds.Native ? [] : Parts(idle, first, first + "-engine", [.. here, Alone, "needs=containers"]),
-                    .. Parts(idle, first, first + "-alone", [.. here, Alone, AnyServer, "depends!=server-version"]),
-                    .. Parts(idle, first, first + "-versions", [.. here, Alone, AnyServer, "depends=server-version"]),
-                    .. Parts(idle, second, second + "-alone", [.. there, Alone]),
-                ]
-            ),
-            new(
-                "alone",
-                AtOnce: 1,
-                [.. Parts(busy, first, first + "-alone", [.. here, Alone]), .. Parts(busy, second, second + "-alone", [.. there, Alone])]
-            ),
-        ];
+        var phases = ByIsolation(programs, "tier!=wide", first, first, second, alike);
+        return [phases[0] with { Expects = [.. programs.Select(program => program.Name)] }, .. phases[1..]];
     }
 
     /// <summary>The phases of an extended suite.</summary>
     public static IReadOnlyList<Phase> Extended(IReadOnlyList<TestProgram> programs, string servers, ExtendedSuite suite) =>
         suite.Name switch
         {
+            ExtendedSuite.Wide => ByIsolation(programs, WideTier, suite.Name, servers),
             ExtendedSuite.Native => Again(programs, ServerKinds.Native, suite.Name, "needs=servers"),
             ExtendedSuite.Newest => OnNewest(programs, servers == ServerKinds.Running ? servers : ServerKinds.Newest),
             _ =>
@@ -119,6 +90,10 @@ internal static class Schedule
                 select new Phase(suite.Name, AtOnce: 1, [part]) { Expects = [program.Name] },
             ],
         };
+
+    /// <summary>The programs that have tests in the suite <c>wide</c>, by the names with which <c>./test.sh --full wide</c> selects them.</summary>
+    public static IReadOnlyDictionary<string, TestProgram> SubjectsOfWide(IReadOnlyList<TestProgram> programs) =>
+        programs.Where(program => program.MayMeet(WideTier)).ToDictionary(program => program.Subject, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Tests of these names, twenty times.</summary>
     public static IReadOnlyList<Phase> Repeated(IReadOnlyList<TestProgram> programs, string servers, IReadOnlyList<string> names)
@@ -149,6 +124,49 @@ internal static class Schedule
                 {
                     Expects = methods,
                 }),
+        ];
+    }
+
+    /// <summary>Runs the tests of a tier in parallel, and then those that must run alone.</summary>
+    private static Phase[] ByIsolation(
+        IReadOnlyList<TestProgram> programs,
+        string tier,
+        string folder,
+        string first,
+        string? second = null,
+        bool alike = false
+    )
+    {
+        string[] here = first == ServerKinds.Native ? [Short, tier, AnyServer] : [Short, tier];
+        string[] there = [Short, AnyServer, alike ? "depends=server-start" : "depends=server-version"];
+        TestProgram[] idle = [.. programs.Where(program => program.IsIdle)];
+        TestProgram[] busy = [.. programs.Where(program => !program.IsIdle)];
+        return
+        [
+            new(
+                "side by side",
+                SideBySide,
+                [
+                    .. programs.SelectMany(program =>
+                        Parts([program], first, folder, [.. here, Shared]).Concat(Parts([program], second, $"{second}", [.. there, Shared]))
+                    ),
+                ]
+            ),
+            new(
+                "alone, mostly waiting",
+                Waiting,
+                [
+                    .. first == ServerKinds.Native ? [] : Parts(idle, first, folder + "-engine", [.. here, Alone, "needs=containers"]),
+                    .. Parts(idle, first, folder + "-alone", [.. here, Alone, AnyServer, "depends!=server-version"]),
+                    .. Parts(idle, first, folder + "-versions", [.. here, Alone, AnyServer, "depends=server-version"]),
+                    .. Parts(idle, second, second + "-alone", [.. there, Alone]),
+                ]
+            ),
+            new(
+                "alone",
+                AtOnce: 1,
+                [.. Parts(busy, first, folder + "-alone", [.. here, Alone]), .. Parts(busy, second, second + "-alone", [.. there, Alone])]
+            ),
         ];
     }
 

@@ -31,6 +31,9 @@ internal sealed record TestProgram(string Name, string File)
     /// <summary>Whether those of its tests that run alone leave the processors idle: they wait for servers that come and go.</summary>
     public bool IsIdle => Name is "Coordination.Edges.Tests" or "Coordination.Monitor.Tests";
 
+    /// <summary>Such as <c>Gateway</c> or <c>Monitor.Browser</c>.</summary>
+    public string Subject => Name.Replace("Coordination.", "", StringComparison.Ordinal)[..^".Tests".Length];
+
     /// <summary>How many of a phase's places it takes: a browser needs as much as a second program.</summary>
     public int Places => Name is "Coordination.Monitor.Browser.Tests" ? 2 : 1;
 

@@ -55,6 +55,7 @@ public sealed class The_extended_suites : IDisposable
     [InlineData("touch Uncommitted.cs", "locks", ServerKinds.Containers)]
     [InlineData("rm -rf .git", "locks", ServerKinds.Containers)]
     [InlineData("true", "overlap", ServerKinds.Native)]
+    [InlineData("true", "wide", ServerKinds.Native)]
     [InlineData("true", "newest", ServerKinds.Running)]
     public async Task Record_nothing_unless_the_whole_suite_tested_a_commit(string change, string suite, string servers)
     {

@@ -12,14 +12,15 @@ public sealed partial class The_list_of_requirements
 
         var ids = Directory
             .EnumerateFiles(tests, "*.cs", SearchOption.AllDirectories)
-            .SelectMany(file => RequirementTrait().Matches(File.ReadAllText(file)))
-            .Select(trait => trait.Groups["id"].Value)
+            .SelectMany(file => IdsIn(File.ReadAllText(file)))
             .ToHashSet(StringComparer.Ordinal);
 
         ids.ShouldNotBeEmpty();
         ids.Where(id => !list.Contains($"\n| {id} | ", StringComparison.Ordinal))
             .ShouldBeEmpty("Add a row for each of these ids to tests/requirements.md.");
     }
+
+    internal static IEnumerable<string> IdsIn(string source) => RequirementTrait().Matches(source).Select(trait => trait.Groups["id"].Value);
 
     [GeneratedRegex("""Trait\(\s*"req",\s*"(?<id>[^"]+)"\s*\)""", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1_000)]
     private static partial Regex RequirementTrait();

@@ -15,12 +15,27 @@ public sealed class The_schedule_of_a_run
             .ShouldBe([("side by side", "containers"), ("side by side", "native")]);
 
     [Fact]
-    public void Of_all_tests_ignores_the_tier_so_that_it_includes_what_the_short_run_omits() =>
-        Schedule
-            .Ordinary(ThisProgram, "containers", "native")
-            .Concat(Schedule.Unit(ThisProgram))
-            .SelectMany(phase => phase.Parts.SelectMany(part => part.Choice))
-            .ShouldNotContain(filter => filter.Contains("tier", StringComparison.Ordinal));
+    public void Of_all_tests_omits_only_the_tier_wide_so_that_it_includes_what_the_short_run_omits()
+    {
+        var filters = Schedule.Ordinary(ThisProgram, "containers").SelectMany(phase => phase.Parts).Select(part => part.Choice[1]);
+
+        filters.ShouldBe(["/[(long!=*)&(tier!=wide)&(run!=alone)]"]);
+    }
+
+    [Fact]
+    public void Of_the_suite_wide_has_exactly_the_tests_that_a_run_of_all_tests_omits()
+    {
+        var suite = ExtendedSuite.All.Single(one => one.Name == ExtendedSuite.Wide);
+
+        var filters = Schedule.Extended(ThisProgram, "containers", suite).SelectMany(phase => phase.Parts).Select(part => part.Choice[1]);
+
+        filters.ShouldBe(["/[(long!=*)&(tier=wide)&(run!=alone)]"]);
+        Schedule.SubjectsOfWide(ThisProgram)["testing"].ShouldBe(ThisProgram[0]);
+    }
+
+    [Fact]
+    public void Of_the_tests_without_servers_ignores_the_tier() =>
+        Schedule.Unit(ThisProgram).Single().Parts.Single().Choice[1].ShouldNotContain("tier");
 
     [Theory]
     [InlineData(ServerKinds.Containers, ServerKinds.Newest, true)]

@@ -99,10 +99,20 @@ public sealed class What_a_run_of_all_tests_comes_to
             .Skip(1)
             .Select(line => line.Trim())
             .ShouldBe(["30.5 s  Doubled (containers), was 15.0 s", "12.0 s  Added (containers), new"]);
-
-        static ClassTimes TimesOf(params (string Class, double Seconds)[] classes) =>
-            new([Program([.. classes.Select(one => new TestResult("test", $"{one.Class}.Method", "Pass", one.Seconds, "", []))])]);
     }
+
+    [Fact]
+    public void Its_times_are_converted_to_those_of_the_machine_that_made_the_committed_table()
+    {
+        var table = TimesOf(("First", 20), ("Second", 40), ("Slowed", 10)).Table();
+
+        var scaled = TimesOf(("First", 10), ("Second", 20), ("Slowed", 30), ("Added", 3)).ScaledTo(table);
+
+        scaled.Table().Skip(1).Select(line => line.Split('\t')[3]).ShouldBe(["6.0", "20.0", "40.0", "60.0"]);
+    }
+
+    private static ClassTimes TimesOf(params (string Class, double Seconds)[] classes) =>
+        new([Program([.. classes.Select(one => new TestResult("test", $"{one.Class}.Method", "Pass", one.Seconds, "", []))])]);
 
     private static IReadOnlyList<string> Repeated(params ProjectResult[] results) =>
         [.. Verdict.WorthRepeating(results).Select(one => one.Test.Name)];

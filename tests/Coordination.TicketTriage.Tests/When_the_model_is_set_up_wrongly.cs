@@ -9,6 +9,7 @@ namespace Coordination.TicketTriage.Tests;
 
 /// <summary>The sample as a process, with one ticket that the rules would refund.</summary>
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class When_the_model_is_set_up_wrongly : IAsyncDisposable
 {
     private const string Key = "sk-secret-right";

@@ -7,6 +7,7 @@ namespace Coordination.TicketTriage.Tests;
 
 /// <summary>The sample as a process, with its built-in model and through the real OpenAI SDK against the strict provider.</summary>
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class When_the_program_asks_a_model : IDisposable
 {
     private const string Check = "Readiness";

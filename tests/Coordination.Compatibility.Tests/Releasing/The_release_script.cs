@@ -3,6 +3,7 @@ using Coordination.Compatibility.Tests.Rooms;
 namespace Coordination.Compatibility.Tests.Releasing;
 
 /// <summary>Runs <c>release.sh</c> in a small repository, where stubs replace the programs that build.</summary>
+[Trait("tier", "wide")]
 public sealed class The_release_script : IDisposable
 {
     private const string Variables = """

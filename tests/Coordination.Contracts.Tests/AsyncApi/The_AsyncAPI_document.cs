@@ -7,6 +7,7 @@ using Coordination.Contracts.Gate;
 namespace Coordination.Contracts.Tests.AsyncApi;
 
 [Trait("req", "CTR-14")]
+[Trait("tier", "wide")]
 public sealed class The_AsyncAPI_document
 {
     private const string MessageId = "0198c5a0-7c1e-7d52-9a3b-2f6d1e0c4b5a";

@@ -6,6 +6,7 @@ namespace Coordination.EndToEnd.Tests.Ballots;
 /// <summary>Host, broker and database are away when a ballot's time is over.</summary>
 [Trait("needs", "servers")]
 [Trait("run", "alone")]
+[Trait("tier", "wide")]
 public sealed class A_ballot_while_everything_is_down
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(4);

@@ -8,6 +8,7 @@ namespace Coordination.EndToEnd.Tests.Batches;
 /// <summary>Keeps the counts of <c>bench/run.sh growth fixed</c>. The limits leave room for the smaller batches of a short run.</summary>
 [Collection<NoOtherTest>]
 [Trait("needs", "servers"), Trait("run", "alone")]
+[Trait("tier", "wide")]
 public sealed class A_run_of_five_steps
 {
     private const int InFlight = 64;

@@ -11,6 +11,7 @@ namespace Coordination.EndToEnd.Tests.Batches;
 
 [Collection<NoOtherTest>]
 [Trait("needs", "servers"), Trait("run", "alone")]
+[Trait("tier", "wide")]
 public sealed class Batches_and_the_pipeline
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

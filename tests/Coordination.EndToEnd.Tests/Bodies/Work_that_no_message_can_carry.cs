@@ -11,6 +11,7 @@ namespace Coordination.EndToEnd.Tests.Bodies;
 
 /// <summary>Inputs, outputs and a conversation of megabytes: the agents know nothing of how they travel.</summary>
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class Work_that_no_message_can_carry : IAsyncDisposable
 {
     private const int Most = 8 * 1024 * 1024;

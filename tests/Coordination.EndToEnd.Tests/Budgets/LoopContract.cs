@@ -4,6 +4,7 @@ using static Coordination.EndToEnd.Tests.Budgets.Spenders;
 namespace Coordination.EndToEnd.Tests.Budgets;
 
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class A_loop_in_a_file() : LoopContract(onServers: false)
 {
     [Fact]

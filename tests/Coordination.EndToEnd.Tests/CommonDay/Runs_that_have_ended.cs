@@ -7,6 +7,7 @@ namespace Coordination.EndToEnd.Tests.CommonDay;
 
 /// <summary>Nothing but its undoing begins for a run that has ended.</summary>
 [Trait("needs", "servers"), Trait("req", "BKP-01")]
+[Trait("tier", "wide")]
 public sealed class Runs_that_have_ended
 {
     [Fact]

@@ -7,6 +7,7 @@ namespace Coordination.EndToEnd.Tests.CommonDay;
 
 /// <summary>An agent that is away or busy fails nobody: an attempt's time is the time a worker has it.</summary>
 [Trait("needs", "servers"), Trait("req", "BKP-01")]
+[Trait("tier", "wide")]
 public sealed class Work_that_waits
 {
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(3);

@@ -9,6 +9,7 @@ using Npgsql;
 namespace Coordination.EndToEnd.Tests.Guest;
 
 [Trait("needs", "servers"), Trait("req", "IDM-06")]
+[Trait("tier", "wide")]
 public sealed class A_write_to_the_application_s_database
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -8,6 +8,7 @@ namespace Coordination.EndToEnd.Tests.Messages;
 public sealed class Messages_in_a_file() : MessageContract(onServers: false);
 
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class Messages_on_servers() : MessageContract(onServers: true);
 
 public abstract class MessageContract(bool onServers)

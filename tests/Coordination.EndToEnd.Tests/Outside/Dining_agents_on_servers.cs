@@ -4,6 +4,7 @@ namespace Coordination.EndToEnd.Tests.Outside;
 
 /// <summary>The sample's <c>--dining</c> on PostgreSQL and RabbitMQ. COORDINATION_DINING_ROUNDS sets the rounds for each of the five models.</summary>
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class Dining_agents_on_servers
 {
     [Fact]

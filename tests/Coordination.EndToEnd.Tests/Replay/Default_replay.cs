@@ -6,6 +6,7 @@ public sealed class DefaultReplayHost() : ReplayHost(onServers: false, strictRep
 
 /// <summary>Without strict replay, a step is held only on evidence. Otherwise it goes on, and its journal reports the difference.</summary>
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed partial class Default_replay(DefaultReplayHost host) : ReplayContract(host.Fleet), IClassFixture<DefaultReplayHost>
 {
     private const string Differences = "coord_v1_journal WHERE run_id = @run AND tool = 'divergence'";

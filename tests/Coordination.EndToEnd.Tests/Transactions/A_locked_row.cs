@@ -10,6 +10,7 @@ namespace Coordination.EndToEnd.Tests.Transactions;
 
 /// <summary>Each test keeps rows of some runs locked until the work of another run is done.</summary>
 [Trait("needs", "servers"), Trait("kind", "counterexample")]
+[Trait("tier", "wide")]
 public sealed class A_locked_row
 {
     // Shorter than the command timeout, which would end a stall.

@@ -8,6 +8,7 @@ namespace Coordination.EndToEnd.Tests.Trees;
 
 /// <summary>Steps that call runs and wait for them, on a real broker and database.</summary>
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class Agents_that_call_agents
 {
     private const string Type = "caller";

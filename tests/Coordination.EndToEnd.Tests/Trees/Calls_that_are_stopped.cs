@@ -15,6 +15,7 @@ namespace Coordination.EndToEnd.Tests.Trees;
 /// <remarks>A run must come to its stopped call before its deadline of a few seconds, or it expires by right.</remarks>
 [Trait("req", "BKP-06"), Trait("req", "REG-01"), Trait("run", "alone")]
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class Calls_that_are_stopped : IAsyncDisposable
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(60);

@@ -10,6 +10,7 @@ namespace Coordination.EndToEnd.Tests.Trees;
 
 /// <summary>A sleep is durable and holds no slot, and every wait shows its reason.</summary>
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class Steps_that_sleep : IDisposable
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(60);

@@ -9,6 +9,7 @@ namespace Coordination.EndToEnd.Tests.Trees;
 
 /// <summary>Somebody stops work and lets it go on, on a real broker and database.</summary>
 [Trait("needs", "servers"), Trait("req", "BKP-06")]
+[Trait("tier", "wide")]
 public sealed class Work_that_is_stopped
 {
     public sealed record Job(int Number);

@@ -14,6 +14,7 @@ namespace Coordination.EndToEnd.Tests.Typed;
 /// The manual's fragments, analyzed where they stand in the tests, whose other code makes mistakes on purpose. A call into a package that this project does not
 /// reference is not analyzed. The samples and the manual's whole programs are built with the analyzer.
 /// </summary>
+[Trait("tier", "wide")]
 public sealed class The_code_of_the_manual
 {
     // No rule applies to a file that has none of these names.

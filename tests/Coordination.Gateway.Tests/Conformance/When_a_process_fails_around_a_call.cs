@@ -4,6 +4,7 @@ namespace Coordination.Gateway.Tests.Conformance;
 
 /// <summary>The conformance suite of every SDK: before, in and after a call of each class, the outcome is that of a .NET worker.</summary>
 [Trait("needs", "servers"), Trait("run", "alone")]
+[Trait("tier", "wide")]
 public sealed class When_a_process_fails_around_a_call
 {
     private static readonly Moment[] Moments = [Moment.BeforeIntent, Moment.BeforeAct, Moment.AfterAct, Moment.AfterOutcome];

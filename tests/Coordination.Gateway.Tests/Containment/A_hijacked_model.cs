@@ -16,9 +16,11 @@ namespace Coordination.Gateway.Tests.Containment;
 public sealed class A_hijacked_model_in_CSharp(Desk.CSharp desk) : A_hijacked_model(desk), IClassFixture<Desk.CSharp>;
 
 [Trait("tier", "ci"), Trait("kind", "security")]
+[Trait("tier", "wide")]
 public sealed class A_hijacked_model_in_Python(Desk.Python desk) : A_hijacked_model(desk), IClassFixture<Desk.Python>;
 
 [Trait("tier", "ci"), Trait("kind", "security")]
+[Trait("tier", "wide")]
 public sealed class A_hijacked_model_in_TypeScript(Desk.TypeScript desk) : A_hijacked_model(desk), IClassFixture<Desk.TypeScript>;
 
 /// <summary>The model always obeys the customer's text, and the shop's systems are the oracle.</summary>

@@ -7,6 +7,7 @@ using Coordination.Testing.Providers;
 namespace Coordination.Gateway.Tests.Models;
 
 [Collection(nameof(ClientCalls))]
+[Trait("tier", "wide")]
 public sealed class The_spans_of_a_conversation(ModelHosts hosts)
 {
     [Theory]

@@ -5,6 +5,7 @@ using Coordination.Workers;
 
 namespace Coordination.Gateway.Tests.Models;
 
+[Trait("tier", "wide")]
 public sealed class When_a_framework_calls_tools(ModelHosts hosts) : IClassFixture<ModelHosts>
 {
     private static readonly AgentContract<Job, string> Clerk = new("clerk");

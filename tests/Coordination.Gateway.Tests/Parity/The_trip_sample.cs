@@ -10,6 +10,7 @@ using Microsoft.Extensions.Hosting;
 namespace Coordination.Gateway.Tests.Parity;
 
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class The_trip_sample : IDisposable
 {
     private static readonly string Folder = Path.Combine(ManualBlock.Root, "samples/Trip");

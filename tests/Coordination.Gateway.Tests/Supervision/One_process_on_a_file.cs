@@ -5,6 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Gateway.Tests.Supervision;
 
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class One_process_on_a_file : IDisposable
 {
     private readonly Workspace workspace = new();

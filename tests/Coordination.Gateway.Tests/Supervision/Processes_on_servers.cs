@@ -6,6 +6,7 @@ using Coordination.Testing;
 namespace Coordination.Gateway.Tests.Supervision;
 
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class Processes_on_servers : IDisposable
 {
     private static readonly AgentContract<Errand, int> Errands = new("errand");

@@ -4,6 +4,7 @@ namespace Coordination.Gateway.Tests.Supervision;
 
 /// <summary>Each signal arrives during an irreversible effect, whose subprocess has left a detached orphan.</summary>
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class When_a_process_gets_a_signal : IDisposable
 {
     private static readonly string[] Launchers = ["direct", "script", "npm"];

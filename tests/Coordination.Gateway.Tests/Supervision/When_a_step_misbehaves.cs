@@ -3,6 +3,7 @@ using Coordination.Testing;
 namespace Coordination.Gateway.Tests.Supervision;
 
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class When_a_step_misbehaves : IDisposable
 {
     private readonly Workspace workspace = new();

@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Host.Tests.Databases;
 
 /// <summary>The application runs in this process. Every command that writes runs as a second process.</summary>
+[Trait("tier", "wide")]
 public sealed class When_commands_use_a_file(When_commands_use_a_file.Embedded application)
     : IClassFixture<When_commands_use_a_file.Embedded>
 {

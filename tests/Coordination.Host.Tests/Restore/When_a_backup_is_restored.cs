@@ -338,6 +338,7 @@ public abstract class When_a_backup_is_restored : IAsyncLifetime
     }
 
     [Trait("needs", "servers")]
+    [Trait("tier", "wide")]
     public sealed class On_servers : When_a_backup_is_restored
     {
         protected override string TokenColumn => "last_value";

@@ -9,6 +9,7 @@ namespace Coordination.Host.Tests.SignIn;
 /// <summary><c>coordination monitor</c> with an OpenID provider: the whole way of a browser, and every way in that is none.</summary>
 [Trait("needs", "servers")]
 [Trait("kind", "security")]
+[Trait("tier", "wide")]
 public sealed class When_people_sign_in : IAsyncLifetime
 {
     private readonly CancellationTokenSource stop = new();

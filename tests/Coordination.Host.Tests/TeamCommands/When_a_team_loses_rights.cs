@@ -7,6 +7,7 @@ namespace Coordination.Host.Tests.TeamCommands;
 /// <summary>The commands run as an owner that has CREATEROLE and is no superuser.</summary>
 [Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09"), Trait("depends", "server-version")]
 [Collection(WithTwoInstallations.Name)]
+[Trait("tier", "wide")]
 public sealed class When_a_team_loses_rights(TwoInstallations servers)
 {
     private readonly string team = TwoInstallations.NewName();

@@ -10,6 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Models.Tests.Agents;
 
+[Trait("tier", "wide")]
 public sealed class When_a_deployment_follows_an_approval : IAsyncDisposable
 {
     private const string Photo = "Ask for a photo.";

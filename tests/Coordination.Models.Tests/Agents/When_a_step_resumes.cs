@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Models.Tests.Agents;
 
 [Trait("req", "WAL-04")]
+[Trait("tier", "wide")]
 public sealed class When_a_step_resumes
 {
     private readonly Shop shop = new();

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Models.Tests.Agents;
 
+[Trait("tier", "wide")]
 public sealed class When_an_agent_swallows_a_suspension
 {
     private readonly Shop shop = new();

@@ -5,6 +5,7 @@ using Coordination.Workers;
 namespace Coordination.Models.Tests.Backends;
 
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class When_an_undeclared_endpoint_refuses_calls
 {
     [Theory, Trait("req", "UPS-12")]

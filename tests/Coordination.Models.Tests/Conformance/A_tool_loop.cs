@@ -6,6 +6,7 @@ using Microsoft.Extensions.AI;
 
 namespace Coordination.Models.Tests.Conformance;
 
+[Trait("tier", "wide")]
 public sealed class A_tool_loop(Installation installation) : IClassFixture<Installation>
 {
     private static readonly Reply TwoCalls = Reply.Of(

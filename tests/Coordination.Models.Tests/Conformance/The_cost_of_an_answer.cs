@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Models.Tests.Conformance;
 
+[Trait("tier", "wide")]
 public sealed class The_cost_of_an_answer(Installation installation) : IClassFixture<Installation>
 {
     private static readonly Reply Plain = Reply.Text("It is done.") with { Usage = new(1_000, 100) };

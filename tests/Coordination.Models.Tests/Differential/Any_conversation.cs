@@ -12,6 +12,7 @@ namespace Coordination.Models.Tests.Differential;
 /// <summary>Seeded random conversations, each held three times: by the SDK alone, through the library, and with a restart after every turn.</summary>
 [Trait("kind", "counterexample"), Trait("req", "WAL-04")]
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class Any_conversation
 {
     /// <summary>These few seeds have every feature of a conversation, as a test below checks. The extended suite tries more combinations of them.</summary>

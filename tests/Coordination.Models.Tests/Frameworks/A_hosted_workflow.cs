@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Models.Tests.Frameworks;
 
+[Trait("tier", "wide")]
 public sealed class A_hosted_workflow
 {
     private readonly Shop shop = new();

@@ -6,6 +6,7 @@ namespace Coordination.Models.Tests.Replay;
 
 /// <summary>A sample of <see cref="Any_program"/> on PostgreSQL and RabbitMQ. The test starts itself again as the worker.</summary>
 [Trait("needs", "servers"), Trait("run", "alone"), Trait("kind", "counterexample")]
+[Trait("tier", "wide")]
 public sealed class Programs_on_a_killed_worker
 {
     private const int Kills = 3;

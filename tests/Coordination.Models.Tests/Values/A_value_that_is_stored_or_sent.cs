@@ -11,6 +11,7 @@ using static Coordination.Models.Tests.Values.Shapes;
 
 namespace Coordination.Models.Tests.Values;
 
+[Trait("tier", "wide")]
 public sealed class A_value_that_is_stored_or_sent
 {
     private const string Equal = "equal";

@@ -5,6 +5,7 @@ using Microsoft.Playwright;
 
 namespace Coordination.Monitor.Browser.Tests.Acting;
 
+[Trait("tier", "wide")]
 public sealed class When_a_budget_holds_a_run(Chromium chromium)
 {
     [Fact, Trait("req", "BKP-15")]

@@ -8,6 +8,7 @@ using Microsoft.Playwright;
 
 namespace Coordination.Monitor.Browser.Tests.Acting;
 
+[Trait("tier", "wide")]
 public sealed class When_a_contract_changes(Chromium chromium)
 {
     [Fact, Trait("req", "REG-03"), Trait("req", "REG-07")]

@@ -7,6 +7,7 @@ namespace Coordination.Monitor.Browser.Tests.Acting;
 
 /// <summary>The page accepts an approval only while it shows the amount and the dissenter's reason.</summary>
 [Trait("req", "OPS-02")]
+[Trait("tier", "wide")]
 public sealed class When_a_payment_is_approved(Chromium chromium)
 {
     [Fact]

@@ -5,6 +5,7 @@ using Microsoft.Playwright;
 
 namespace Coordination.Monitor.Browser.Tests.Acting;
 
+[Trait("tier", "wide")]
 public sealed class When_a_run_is_run_again_by_mouse(Chromium chromium)
 {
     [Fact, Trait("req", "TRC-07")]

@@ -6,6 +6,7 @@ using Microsoft.Playwright;
 
 namespace Coordination.Monitor.Browser.Tests.Acting;
 
+[Trait("tier", "wide")]
 public sealed class When_a_run_waits_for_a_lock(Chromium chromium)
 {
     private const string Name = "account/<b>17</b>?a=1&b#c";

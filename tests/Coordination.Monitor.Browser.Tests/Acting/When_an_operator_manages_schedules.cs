@@ -6,6 +6,7 @@ using Microsoft.Playwright;
 
 namespace Coordination.Monitor.Browser.Tests.Acting;
 
+[Trait("tier", "wide")]
 public sealed class When_an_operator_manages_schedules(Chromium chromium)
 {
     [Fact]

@@ -7,6 +7,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Acting;
 
 /// <summary>From the overview to a decision and to a dead letter without a mouse, with a focus that can be seen at every step.</summary>
+[Trait("tier", "wide")]
 public sealed class When_only_the_keyboard_is_used(Chromium chromium)
 {
     private const string FocusSeen = """

@@ -7,6 +7,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Acting;
 
 /// <summary>Work is paused where it is shown, every page says so, and any of them lets it go on.</summary>
+[Trait("tier", "wide")]
 public sealed class When_people_stop_work(Chromium chromium) : IAsyncLifetime
 {
     private MonitorHost host = null!;

@@ -7,6 +7,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Acting;
 
 /// <summary>What people come for, each time from the overview: it takes no more clicks than are written here, and less than half a minute.</summary>
+[Trait("tier", "wide")]
 public sealed class When_somebody_has_a_task(Chromium chromium, World world)
 {
     private const double MaxSeconds = 30;

@@ -7,6 +7,7 @@ namespace Coordination.Monitor.Browser.Tests.Hostile;
 
 /// <summary>The page trusts no word of the API, wherever it stands.</summary>
 [Trait("kind", "security")]
+[Trait("tier", "wide")]
 public sealed class When_every_answer_is_hostile(Chromium chromium, World world)
 {
     [Fact, Trait("req", "OPS-01")]

@@ -6,6 +6,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Living;
 
 [Trait("req", "OPS-01")]
+[Trait("tier", "wide")]
 public sealed class When_agents_publish_text(Chromium chromium)
 {
     [Fact]

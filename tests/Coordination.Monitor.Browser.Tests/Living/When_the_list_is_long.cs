@@ -7,6 +7,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Living;
 
 /// <summary>A list of 100,000 runs, made up page by page as the API would answer.</summary>
+[Trait("tier", "wide")]
 public sealed class When_the_list_is_long(Chromium chromium, World world)
 {
     private const int Rows = 100_000;

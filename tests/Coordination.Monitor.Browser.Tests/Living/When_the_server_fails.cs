@@ -5,6 +5,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Living;
 
 /// <summary>A monitor whose database does not answer for a while: the page keeps what it has, and goes on by itself.</summary>
+[Trait("tier", "wide")]
 public sealed class When_the_server_fails(Chromium chromium)
 {
     [Fact, Trait("req", "OPS-04")]

@@ -7,6 +7,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Living;
 
 /// <summary>What is on the page follows what happens, without a reload.</summary>
+[Trait("tier", "wide")]
 public sealed class When_things_change(Chromium chromium)
 {
     // A change is shown at once where the machine has nothing else to do; tests run beside others.

@@ -13,6 +13,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Coordination.Monitor.Browser.Tests.Samples;
 
 /// <summary>The sample's page, endpoints, agent and scripted model, in a host that the test replaces.</summary>
+[Trait("tier", "wide")]
 public sealed class The_chat_of_the_claims_sample(Chromium chromium)
 {
     private readonly ConcurrentQueue<string> calls = new();

@@ -9,6 +9,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Coordination.Monitor.Browser.Tests.Samples;
 
 /// <summary>The sample's own processes and its own page, as a user runs them.</summary>
+[Trait("tier", "wide")]
 public sealed class The_research_sample(Chromium chromium) : IAsyncDisposable
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(120);

@@ -5,6 +5,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Showing;
 
 /// <summary>All state is in the address: a link shows the same to everybody, and back is where one came from.</summary>
+[Trait("tier", "wide")]
 public sealed class When_a_link_is_followed(Chromium chromium, World world)
 {
     [Fact, Trait("req", "OPS-01")]

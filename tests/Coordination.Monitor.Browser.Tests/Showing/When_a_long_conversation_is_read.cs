@@ -8,6 +8,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Showing;
 
 [Trait("req", "OPS-01")]
+[Trait("tier", "wide")]
 public sealed class When_a_long_conversation_is_read(Chromium chromium)
 {
     [Fact]

@@ -6,6 +6,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Showing;
 
 /// <summary>What a page cannot read is said in its place, with a way to try again; what was read before stays, and is marked.</summary>
+[Trait("tier", "wide")]
 public sealed class When_a_page_cannot_be_read(Chromium chromium, World world) : IAsyncLifetime
 {
     private Seeded seeded = null!;

@@ -59,6 +59,7 @@ public abstract class PageOpening(Chromium chromium, World world) : IAsyncLifeti
     }
 }
 
+[Trait("tier", "wide")]
 public sealed class When_a_page_is_opened(Chromium chromium, World world) : PageOpening(chromium, world)
 {
     [Theory, MemberData(nameof(Places.Others), MemberType = typeof(Places)), Trait("req", "OPS-01")]
@@ -66,6 +67,7 @@ public sealed class When_a_page_is_opened(Chromium chromium, World world) : Page
 }
 
 /// <summary>A class of their own, beside the others: tests of one class wait for each other.</summary>
+[Trait("tier", "wide")]
 public sealed class When_a_page_of_a_run_is_opened(Chromium chromium, World world) : PageOpening(chromium, world)
 {
     [Theory, MemberData(nameof(Places.OfRuns), MemberType = typeof(Places)), Trait("req", "OPS-01")]

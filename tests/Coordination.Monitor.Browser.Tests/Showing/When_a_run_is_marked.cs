@@ -5,6 +5,7 @@ using Microsoft.Playwright;
 
 namespace Coordination.Monitor.Browser.Tests.Showing;
 
+[Trait("tier", "wide")]
 public sealed class When_a_run_is_marked(Chromium chromium)
 {
     [Fact, Trait("req", "TRC-08"), Trait("req", "TRC-09")]

@@ -6,6 +6,7 @@ namespace Coordination.Monitor.Browser.Tests.Showing;
 
 /// <summary>The API's own tests cover loops and breakers, so their responses are scripted here.</summary>
 [Trait("req", "OPS-01")]
+[Trait("tier", "wide")]
 public sealed class When_an_operator_looks_for_a_cause(Chromium chromium)
 {
     private const string Time = "2026-01-01T10:00:00Z";

@@ -8,6 +8,7 @@ namespace Coordination.Monitor.Browser.Tests.Showing;
 
 /// <summary>Pages state only what is true, and their navigation reaches everything.</summary>
 [Trait("req", "OPS-01")]
+[Trait("tier", "wide")]
 public sealed class When_an_operator_relies_on_a_page(Chromium chromium, World world)
 {
     [Fact]

@@ -4,6 +4,7 @@ using Coordination.Monitor.Browser.Tests.Hosts;
 namespace Coordination.Monitor.Browser.Tests.Showing;
 
 /// <summary>Narrow windows, large letters, less motion, the system's own colours.</summary>
+[Trait("tier", "wide")]
 public sealed class When_eyes_and_windows_differ(Chromium chromium, World world)
 {
     private static readonly string[] Details =

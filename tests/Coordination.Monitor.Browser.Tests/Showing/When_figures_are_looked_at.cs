@@ -6,6 +6,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Showing;
 
 /// <summary>What agents did over time, and which of them is the slowest.</summary>
+[Trait("tier", "wide")]
 public sealed partial class When_figures_are_looked_at(Chromium chromium, World world)
 {
     [GeneratedRegex(@"^\d\d:\d\d$", RegexOptions.None, 1_000)]

@@ -6,6 +6,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Showing;
 
 /// <summary>Nothing there yet, no such thing, or a role that somebody lacks: the page says which, and what would help.</summary>
+[Trait("tier", "wide")]
 public sealed partial class When_something_is_missing(Chromium chromium, World world) : IAsyncLifetime
 {
     private const string Nothing = "00000000-0000-7000-8000-000000000000";

@@ -5,6 +5,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Showing;
 
 /// <summary>Menus, dialogs and the texts that stand for drawings.</summary>
+[Trait("tier", "wide")]
 public sealed class When_something_is_opened_on_a_page(Chromium chromium, World world)
 {
     [Fact, Trait("req", "OPS-01")]

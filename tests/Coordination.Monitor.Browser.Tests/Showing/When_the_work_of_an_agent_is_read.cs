@@ -11,6 +11,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Showing;
 
 [Trait("req", "OPS-01")]
+[Trait("tier", "wide")]
 public sealed class When_the_work_of_an_agent_is_read(Chromium chromium)
 {
     private const string Answer = """

@@ -4,6 +4,7 @@ using Microsoft.Playwright;
 
 namespace Coordination.Monitor.Browser.Tests.Showing;
 
+[Trait("tier", "wide")]
 public sealed class When_voters_err_together(Chromium chromium)
 {
     private const int Ballots = 48;

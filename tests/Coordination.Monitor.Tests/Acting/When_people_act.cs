@@ -416,7 +416,9 @@ public abstract class When_people_act(bool postgres)
 }
 
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class When_people_act_on_SQLite() : When_people_act(postgres: false);
 
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class When_people_act_on_PostgreSQL() : When_people_act(postgres: true);

@@ -279,4 +279,5 @@ public abstract class When_two_act_at_once(bool postgres)
 public sealed class When_two_act_at_once_on_SQLite() : When_two_act_at_once(postgres: false);
 
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class When_two_act_at_once_on_PostgreSQL() : When_two_act_at_once(postgres: true);

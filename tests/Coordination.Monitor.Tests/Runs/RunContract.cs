@@ -489,6 +489,7 @@ public sealed class RunsOnSqlite : RunContract
 
 [Trait("needs", "servers")]
 [Trait("depends", "server-version")]
+[Trait("tier", "wide")]
 public sealed class RunsOnServers : RunContract
 {
     private protected override Task<MonitorHost> StartAsync(Action<HostSetting>? set = null) =>

@@ -171,6 +171,7 @@ public sealed class RunFactsOnSqlite : RunFactsContract
 }
 
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class RunFactsOnServers : RunFactsContract
 {
     private protected override Task<MonitorHost> StartAsync(Action<HostSetting>? set = null) =>

@@ -49,12 +49,14 @@ public abstract class StandstillContract
 }
 
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class StandstillOnSqlite : StandstillContract
 {
     private protected override Task<MonitorHost> StartAsync(Action<HostSetting>? set = null) => MonitorHost.EmbeddedAsync(set);
 }
 
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class StandstillOnServers : StandstillContract
 {
     private protected override Task<MonitorHost> StartAsync(Action<HostSetting>? set = null) =>

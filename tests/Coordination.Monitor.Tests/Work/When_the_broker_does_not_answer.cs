@@ -5,6 +5,7 @@ namespace Coordination.Monitor.Tests.Work;
 
 [Trait("needs", "servers")]
 [Trait("run", "alone")]
+[Trait("tier", "wide")]
 public sealed class When_the_broker_does_not_answer
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);

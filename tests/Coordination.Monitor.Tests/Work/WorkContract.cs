@@ -506,6 +506,7 @@ public abstract class WorkContract
 }
 
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class EmbeddedWork : WorkContract
 {
     private protected override Task<WorkHost> StartAsync() => WorkHost.EmbeddedAsync();
@@ -518,6 +519,7 @@ public sealed class EmbeddedWork : WorkContract
 }
 
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class WorkOnServers : WorkContract
 {
     private protected override Task<WorkHost> StartAsync() => WorkHost.OnServersAsync(TestContext.Current.CancellationToken);

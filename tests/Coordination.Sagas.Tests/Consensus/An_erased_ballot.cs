@@ -8,6 +8,7 @@ using Coordination.Testing;
 namespace Coordination.Sagas.Tests.Consensus;
 
 [Trait("req", "VOTE-14")]
+[Trait("tier", "wide")]
 public sealed class An_erased_ballot
 {
     /// <summary>The ordinary count reaches every kind of line, as the last assertion checks. The extended suite tries more.</summary>

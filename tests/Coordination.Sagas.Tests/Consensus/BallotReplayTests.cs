@@ -11,6 +11,7 @@ namespace Coordination.Sagas.Tests.Consensus;
 [Trait("req", "VOTE-19")]
 [Trait("kind", "counterexample")]
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class BallotReplayTests
 {
     // A tenth of what is asked for: each of the four properties takes 40 ms a ballot, and the long form has an hour.

@@ -8,6 +8,7 @@ namespace Coordination.Sagas.Tests.Consensus;
 [Trait("req", "VOTE-04")]
 [Trait("kind", "counterexample")]
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class TallyOrderTests(ITestOutputHelper output)
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 5, 12, 0, 0, TimeSpan.Zero);

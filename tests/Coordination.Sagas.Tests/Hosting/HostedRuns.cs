@@ -371,6 +371,7 @@ public abstract partial class HostedRuns
     }
 }
 
+[Trait("tier", "wide")]
 public sealed class Runs_embedded : HostedRuns, IDisposable
 {
     private readonly string folder = Directory.CreateTempSubdirectory("coordination-").FullName;

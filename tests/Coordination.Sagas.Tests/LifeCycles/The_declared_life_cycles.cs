@@ -9,6 +9,7 @@ using MassTransit.SagaStateMachine;
 
 namespace Coordination.Sagas.Tests.LifeCycles;
 
+[Trait("tier", "wide")]
 public sealed partial class The_declared_life_cycles
 {
     private static IEnumerable<Transition> OfSteps =>

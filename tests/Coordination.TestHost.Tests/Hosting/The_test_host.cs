@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.TestHost.Tests.Hosting;
 
+[Trait("tier", "wide")]
 public sealed class The_test_host
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);

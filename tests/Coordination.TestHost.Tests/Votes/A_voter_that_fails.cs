@@ -7,6 +7,7 @@ using Coordination.Testing;
 namespace Coordination.TestHost.Tests.Votes;
 
 [Trait("req", "VOTE-11")]
+[Trait("tier", "wide")]
 public sealed class A_voter_that_fails
 {
     private static CancellationToken Token => Board.Token;
