@@ -134,9 +134,14 @@ internal sealed class A2AEndpoints(
     private static string VersionOf(HttpRequest http) =>
         http.Headers["A2A-Version"].ToString() is { Length: > 0 } version ? version : http.Query["A2A-Version"].ToString();
 
-    /// <summary>Previews of the .NET client name no version, and take a JSON body for an empty stream. They get a stream's error as an event.</summary>
+    /// <summary>
+    /// Previews of the .NET client take a JSON body for an empty stream, and would lose its error. The first names no version, and the second no user agent.
+    /// Every client reads an error that is sent as an event.
+    /// </summary>
+    private static bool NeedsErrorAsEvent(HttpRequest http) => VersionOf(http) == "" || http.Headers.UserAgent.Count == 0;
+
     private IResult Refused(HttpRequest http, JsonElement request, A2ACode code, string message) =>
-        request.At("method").AsString() is SendStreaming or Subscribe && (defaults?.FollowsA2A is not true || VersionOf(http) == "")
+        request.At("method").AsString() is SendStreaming or Subscribe && (defaults?.FollowsA2A is not true || NeedsErrorAsEvent(http))
             ? Results.Text($"data: {Error(request, code, message)}\n\n", "text/event-stream")
             : Single(Error(request, code, message));
 
