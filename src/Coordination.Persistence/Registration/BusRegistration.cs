@@ -14,6 +14,16 @@ namespace Coordination.Persistence;
 /// <summary>Registers Coordination's bus: as the container's <see cref="IBus"/> or, in isolation, as a bus that the application's MassTransit does not see.</summary>
 internal static class BusRegistration
 {
+    private static readonly Type[] Observers =
+    [
+        typeof(IBusObserver),
+        typeof(IReceiveEndpointObserver),
+        typeof(IReceiveObserver),
+        typeof(IConsumeObserver),
+        typeof(ISendObserver),
+        typeof(IPublishObserver),
+    ];
+
     public static void AddOwnBus(this IServiceCollection services, Action<IBusRegistrationConfigurator> configure)
     {
         if (Isolation.IsIn(services))
@@ -61,39 +71,58 @@ internal static class BusRegistration
         services.TryAddScoped<BusOutbox>();
         var bus = new ServiceCollectionBusConfigurator<ICoordinationBus, CoordinationBus>(services);
         bus.AddCoordinationOutbox();
-        configure(bus);
+        KeepObserversApart(services, () => configure(bus));
         bus.Complete();
 
         var added = services.Where(service => !before.Contains(service)).ToList();
         services.Remove(added.Single(service => service.ServiceType == typeof(IBusInstance)));
         var context = added.Single(service => service.ServiceType == typeof(Bind<ICoordinationBus, IBusRegistrationContext>));
         services.Replace(
-            ServiceDescriptor.Singleton(context.ServiceType, provider => context.ImplementationFactory!(new WithoutObservers(provider)))
+            ServiceDescriptor.Singleton(context.ServiceType, provider => context.ImplementationFactory!(new WithOwnObservers(provider)))
         );
+    }
+
+    /// <summary>
+    /// MassTransit connects every registered observer to every bus, which would show our messages to the application's audit and metrics. Those that
+    /// <paramref name="configure"/> adds are meant for our bus, so they get its key.
+    /// </summary>
+    private static void KeepObserversApart(IServiceCollection services, Action configure)
+    {
+        var applications = TakeObservers(services);
+        configure();
+        foreach (var own in TakeObservers(services))
+        {
+            services.AddKeyedSingleton(
+                own.ServiceType,
+                typeof(ICoordinationBus),
+                (provider, _) =>
+                    own.ImplementationInstance
+                    ?? own.ImplementationFactory?.Invoke(provider)
+                    ?? ActivatorUtilities.CreateInstance(provider, own.ImplementationType!)
+            );
+        }
+
+        services.Add(applications);
+    }
+
+    private static List<ServiceDescriptor> TakeObservers(IServiceCollection services)
+    {
+        var observers = services.Where(service => !service.IsKeyedService && Observers.Contains(service.ServiceType)).ToList();
+        observers.ForEach(observer => services.Remove(observer));
+        return observers;
     }
 
     private interface ICoordinationBus : IBus;
 
     private sealed class CoordinationBus(IBusControl bus) : BusInstance<ICoordinationBus>(bus), ICoordinationBus;
 
-    /// <summary>MassTransit connects every registered observer to every bus, which would show our messages to the application's audit and metrics.</summary>
-    private sealed class WithoutObservers(IServiceProvider services) : IServiceProvider
+    private sealed class WithOwnObservers(IServiceProvider services) : IServiceProvider
     {
-        private static readonly Type[] Observers =
-        [
-            typeof(IBusObserver),
-            typeof(IReceiveEndpointObserver),
-            typeof(IReceiveObserver),
-            typeof(IConsumeObserver),
-            typeof(ISendObserver),
-            typeof(IPublishObserver),
-        ];
-
         public object? GetService(Type serviceType) =>
             serviceType.GenericTypeArguments is [var item]
             && Observers.Contains(item)
             && serviceType.GetGenericTypeDefinition() == typeof(IEnumerable<>)
-                ? Array.CreateInstance(item, 0)
+                ? services.GetKeyedServices(item, typeof(ICoordinationBus))
                 : services.GetService(serviceType);
     }
 }
