@@ -60,8 +60,28 @@ public sealed class RunDriver
     internal async Task StartAsync(BehaviorContext<RunSaga, SubmitRun> context)
     {
         var (submission, delivery) = (context.Message, RunDelivery.Of(context));
+        using var span = SagaSpan.Start(
+            Wire.RunsEndpoint,
+            submission,
+            delivery.Cause,
+            own: null,
+            ("coordination.run_id", submission.RunId)
+        );
+        try
+        {
+            await AdmitAsync(submission, context.Saga, delivery, span);
+        }
+        catch (NeedsTransactionException)
+        {
+            // The batch leaves the submission to the pipeline, whose span begins the run's trace.
+            span?.Discard();
+            throw;
+        }
+    }
+
+    private async Task AdmitAsync(SubmitRun submission, RunSaga saga, RunDelivery delivery, Activity? span)
+    {
         var (work, cause, team, _) = delivery;
-        using var span = SagaSpan.Start(Wire.RunsEndpoint, submission, cause, own: null, ("coordination.run_id", submission.RunId));
         var isTurn = TurnContract.IsIn(submission.Plan);
         var verdict = await admission.CheckAsync(
             isTurn ? submission with { Plan = TurnContract.Unmarked(submission.Plan) } : submission,
@@ -69,11 +89,11 @@ public sealed class RunDriver
         );
         if (isTurn)
             verdict = await ConversationTurns.AdmitAsync(submission, verdict, mail, delivery);
-        context.Saga.IsNothing = verdict is not SubmissionVerdict.Start;
+        saga.IsNothing = verdict is not SubmissionVerdict.Start;
         switch (verdict)
         {
             case SubmissionVerdict.Start start:
-                await BeginAsync(submission, start, context.Saga, delivery);
+                await BeginAsync(submission, start, saga, delivery);
                 break;
             case SubmissionVerdict.Join(var running):
                 store.Joined(work, submission.RunId, running);

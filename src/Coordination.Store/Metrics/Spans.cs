@@ -28,6 +28,9 @@ internal static class Spans
     /// <summary>Marks a failure by its code. Exception messages stay out of traces, because they may quote payloads.</summary>
     public static void SetError(this Activity span, string type) => span.SetStatus(ActivityStatusCode.Error).SetTag("error.type", type);
 
+    /// <summary>Keeps a started span from being exported.</summary>
+    public static void Discard(this Activity span) => (span.IsAllDataRequested, span.ActivityTraceFlags) = (false, ActivityTraceFlags.None);
+
     public static void SetMessaging(this Activity span, string system, string operation, string type, string destination, Guid messageId) =>
         span.SetTag("messaging.system", system)
             .SetTag("messaging.operation.name", operation)
