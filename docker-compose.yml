@@ -1,5 +1,5 @@
 # RabbitMQ, PostgreSQL, the host and the sample's agents on one machine:  docker compose up -d --build --wait
-# Before the first start of a new installation:  printf 'COORDINATION_RABBITMQ=4.4\nCOORDINATION_DEFAULTS=0.6\n' >> .env
+# Before the first start of a new installation:  printf 'COORDINATION_RABBITMQ=4.4\nCOORDINATION_DEFAULTS=0.7\n' >> .env
 # Passwords are made on the first start and kept in volumes; see docs/operating/compose.md, also for production.
 name: coordination
 

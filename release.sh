@@ -44,7 +44,8 @@ release with a finished Release build, which saves building it again.
 
 Afterwards:
   1. Add a test that runs the compiled library.
-  2. Update the table of versions in the manual's packages.md.
+  2. Update the table of versions in the manual's packages.md. If the next release needs new
+     defaults, add a set to ReleaseDefaults, TestDefaults, both SDKs and the chart's schema.
   3. Run ./test.sh --all, review the changes and commit them.
   4. Push the branch and the tag. The release workflow runs ./pack.sh on the tagged commit.
 HELP

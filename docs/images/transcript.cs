@@ -11,7 +11,7 @@ using Microsoft.Extensions.AI;
 
 var builder = WebApplication.CreateBuilder(new WebApplicationOptions { EnvironmentName = Environments.Development });
 builder.WebHost.UseUrls("http://127.0.0.1:0");
-builder.AddCoordination(defaults: "0.6").AddAgent<RefundAgent>(RefundAgent.Contract, agent => agent.KeepPrompts = true);
+builder.AddCoordination(defaults: "0.7").AddAgent<RefundAgent>(RefundAgent.Contract, agent => agent.KeepPrompts = true);
 builder.AddCoordinationMonitor();
 await using var app = builder.Build();
 await app.StartAsync();

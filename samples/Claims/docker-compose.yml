@@ -113,7 +113,7 @@ services:
     environment:
       Coordination__ConsensusFile: /etc/coordination/consensus.json
       Coordination__Guard__OnlyTeams: "true"
-      Coordination__Defaults: "0.6"
+      Coordination__Defaults: "0.7"
       # The monitor has no sign-in here, and its port is published on this machine only.
       Coordination__Monitor__AllowAnonymous: viewer,operator,approver,payload-reader
     volumes: ["./consensus.json:/etc/coordination/consensus.json:ro"]

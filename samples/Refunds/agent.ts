@@ -62,4 +62,4 @@ const refunds = agent('refunds.v1', options, async (message, ctx) => {
 })
 
 console.log(`Agent:    process ${process.pid}`)
-await serve([refunds], { defaults: '0.6' })
+await serve([refunds], { defaults: '0.7' })

@@ -13,7 +13,7 @@ builder.Logging.SetMinimumLevel(LogLevel.Warning).AddFilter("Microsoft.Hosting",
 
 string[] reviewers = ["facts", "clarity", "balance"];
 builder.AddCoordination(
-    defaults: "0.6",
+    defaults: "0.7",
     coordination =>
     {
         coordination.File = "research.db";

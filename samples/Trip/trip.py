@@ -69,4 +69,4 @@ async def safety(question: VoteQuestion[Trip], ctx: Context) -> Vote:
 
 
 if __name__ == "__main__":
-    serve([book, payer, budget, fraud, safety], defaults="0.6")
+    serve([book, payer, budget, fraud, safety], defaults="0.7")

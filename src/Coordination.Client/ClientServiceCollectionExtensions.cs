@@ -60,7 +60,7 @@ public static class ClientServiceCollectionExtensions
     /// <c>services.AddCoordination</c>, or in the registration of a deployment check. <c>builder.AddCoordination</c> takes the name as an argument.
     /// </summary>
     /// <param name="services">The program's services.</param>
-    /// <param name="release">For example <c>0.6</c>.</param>
+    /// <param name="release">For example <c>0.7</c>.</param>
     /// <exception cref="ArgumentException">This release does not know those defaults.</exception>
     /// <exception cref="InvalidOperationException">Coordination has already been added with other defaults.</exception>
     public static IServiceCollection AddCoordinationDefaults(this IServiceCollection services, string release)

@@ -16,7 +16,7 @@ public static class CoordinationHostBuilderExtensions
 #pragma warning disable RS0026, RS0027 // The overloads differ in a required parameter.
     /// <inheritdoc cref="AddCoordination(IHostApplicationBuilder, Action{CoordinationOptions}?)"/>
     /// <param name="builder">The application's builder. Its configuration is read during this call.</param>
-    /// <param name="defaults">The release whose defaults the program wants, such as <c>0.6</c>. It overrides the setting <c>Coordination:Defaults</c>.</param>
+    /// <param name="defaults">The release whose defaults the program wants, such as <c>0.7</c>. It overrides the setting <c>Coordination:Defaults</c>.</param>
     /// <param name="configure">Changes the options, after the configuration has been applied to them.</param>
     /// <exception cref="ArgumentException">This release does not know those defaults.</exception>
     [OverloadResolutionPriority(-1)]

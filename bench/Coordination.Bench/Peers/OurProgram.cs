@@ -45,7 +45,7 @@ internal static class OurProgram
             .AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace)
             .SetMinimumLevel(LogLevel.Warning);
         builder.WebHost.UseUrls($"http://127.0.0.1:{port}");
-        builder.Services.AddCoordinationDefaults("0.6");
+        builder.Services.AddCoordinationDefaults("0.7");
         builder.Services.AddCoordination(c =>
         {
             c.UseRabbitMq(broker).UsePostgres(database).Guard(guard => guard.OnlyTeams = part == Part.HostOfTeams);

@@ -8,7 +8,7 @@ internal sealed partial class Running
     /// <summary>The caller's token for our HTTP API; null for any other contender.</summary>
     public string? Token { get; private set; }
 
-    /// <summary>Starts <c>coordination host</c> and <c>coordination gateway</c> with the defaults 0.6 and no other tuning.</summary>
+    /// <summary>Starts <c>coordination host</c> and <c>coordination gateway</c> with the defaults 0.7 and no other tuning.</summary>
     public static async Task<Running> DeployAsync(
         Contender contender,
         RabbitServer rabbit,
@@ -48,7 +48,7 @@ internal sealed partial class Running
         {
             var environment = new Dictionary<string, string>(StringComparer.Ordinal)
             {
-                ["Coordination__Defaults"] = "0.6",
+                ["Coordination__Defaults"] = "0.7",
                 ["Coordination__Broker"] = login.Broker,
                 ["Coordination__Database"] = login.Database,
                 ["Coordination__Api__ToolsFile"] = "tools.json",

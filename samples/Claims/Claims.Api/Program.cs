@@ -3,7 +3,7 @@ using Claims.Api;
 var builder = WebApplication.CreateBuilder(args);
 
 // A program that only submits runs needs the database, but no broker.
-builder.AddCoordination(defaults: "0.6", coordination => coordination.Role = CoordinationRole.Client);
+builder.AddCoordination(defaults: "0.7", coordination => coordination.Role = CoordinationRole.Client);
 builder.Services.ConfigureHttpJsonOptions(json =>
 {
     json.SerializerOptions.RespectNullableAnnotations = true;

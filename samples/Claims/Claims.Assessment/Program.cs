@@ -1,7 +1,7 @@
 using Claims.Assessment;
 
 var builder = Host.CreateApplicationBuilder(args);
-builder.AddCoordination(defaults: "0.6", coordination => coordination.Role = CoordinationRole.Worker);
+builder.AddCoordination(defaults: "0.7", coordination => coordination.Role = CoordinationRole.Worker);
 builder.Services.AddAssessment();
 
 await builder.Build().RunAsync();

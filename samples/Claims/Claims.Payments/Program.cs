@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore;
 
 var builder = Host.CreateApplicationBuilder(args);
 builder.Logging.AddFilter("Microsoft.EntityFrameworkCore", LogLevel.Warning);
-builder.AddCoordination(defaults: "0.6", coordination => coordination.Role = CoordinationRole.Worker);
+builder.AddCoordination(defaults: "0.7", coordination => coordination.Role = CoordinationRole.Worker);
 builder.Services.AddPayments(ledger => ledger.UseNpgsql(builder.Configuration.GetConnectionString("Ledger")));
 
 var app = builder.Build();

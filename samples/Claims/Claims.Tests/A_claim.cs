@@ -22,7 +22,7 @@ public sealed class A_claim : IDisposable
     [Fact]
     public async Task That_nobody_approves_gets_a_reminder_and_is_denied_after_ten_days()
     {
-        await using var test = await CoordinationTestHost.StartAsync(AddClaims, new() { Defaults = "0.6" });
+        await using var test = await CoordinationTestHost.StartAsync(AddClaims, new() { Defaults = "0.7" });
         var run = await test.Runs.SubmitClaimAsync(new Claim("C-1", "ada", [new("A new window: $820")]));
 
         await test.AdvanceAsync(TimeSpan.FromDays(2));
@@ -37,7 +37,7 @@ public sealed class A_claim : IDisposable
     [Fact]
     public async Task That_an_adjuster_approves_is_paid_and_booked()
     {
-        await using var test = await CoordinationTestHost.StartAsync(AddClaims, new() { Defaults = "0.6" });
+        await using var test = await CoordinationTestHost.StartAsync(AddClaims, new() { Defaults = "0.7" });
         await using var books = await OpenLedgerAsync();
         var run = await test.Runs.SubmitClaimAsync(new Claim("C-2", "ada", [new("A new window: $820")]));
 
@@ -52,7 +52,7 @@ public sealed class A_claim : IDisposable
     [Fact]
     public async Task That_the_ledger_refuses_has_its_payout_reversed()
     {
-        await using var test = await CoordinationTestHost.StartAsync(AddClaims, new() { Defaults = "0.6" });
+        await using var test = await CoordinationTestHost.StartAsync(AddClaims, new() { Defaults = "0.7" });
         await using var books = await OpenLedgerAsync();
         var run = await test.Runs.SubmitClaimAsync(new Claim("C-3", "ada", [new("A new roof: $12,000")]));
 

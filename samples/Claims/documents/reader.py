@@ -30,4 +30,4 @@ async def reader(document: Document, ctx: Context) -> Facts:
 
 
 if __name__ == "__main__":
-    serve([reader], defaults="0.6")
+    serve([reader], defaults="0.7")

@@ -25,7 +25,7 @@ public static class Composition
         builder.Logging.SetMinimumLevel(options.Submits ? LogLevel.Error : LogLevel.Information);
         builder.AddCoordinationTelemetry("ticket-triage");
         // The Compose file sets the variable, and leaves it empty for an installation that keeps its earlier defaults.
-        builder.Configuration["Coordination:Defaults"] = Environment.GetEnvironmentVariable("Coordination__Defaults") ?? "0.6";
+        builder.Configuration["Coordination:Defaults"] = Environment.GetEnvironmentVariable("Coordination__Defaults") ?? "0.7";
         builder.AddCoordination(coordination => Configure(coordination, options));
         AddOutsideWorld(builder.Services, options.Data);
         // The price of a model behind --chat-endpoint is not known here: set it with AddModelPrice to see cost beside the tokens.

@@ -402,7 +402,7 @@ export class Context {
     return this.#awaited('record', async scope => {
       const stored = await scope.immediate('record', { name })
       const value = stored === null ? null : parseRecorded(schema, stored, `The record '${name}'`)
-      if (scope.hasNewDefaults) this.#unread.set(name, unreadOf(stored, value))
+      if (scope.has('keepsUndeclaredMembers')) this.#unread.set(name, unreadOf(stored, value))
       return value
     })
   }

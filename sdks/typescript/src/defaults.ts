@@ -1,7 +1,23 @@
-// The release whose defaults a program wants.
+// The release whose defaults a program wants, and the behaviors that a step's defaults turn on.
+
+import type { StartMessage } from './protocol.ts'
 
 export const ORIGINAL_DEFAULTS = '0.5'
-export const KNOWN_DEFAULTS: readonly string[] = [ORIGINAL_DEFAULTS, '0.6']
+export const KNOWN_DEFAULTS: readonly string[] = [ORIGINAL_DEFAULTS, '0.6', '0.7']
+
+/** A gateway of release 0.6 sends only the name of a step's defaults. */
+const BEHAVIORS_OF_06 = [
+  'recordsErrors',
+  'honorsClientOptions',
+  'keepsValueTypes',
+  'keepsUndeclaredMembers',
+  'omitsReplayedLogs',
+  'failsAtUnhandledErrors',
+] as const
+
+export const BEHAVIORS = [...BEHAVIORS_OF_06] as const
+
+export type Behavior = (typeof BEHAVIORS)[number]
 
 const VARIABLE = 'Coordination__Defaults'
 
@@ -9,9 +25,15 @@ const VARIABLE = 'Coordination__Defaults'
 export function chooseDefaults(option: string | undefined): string | undefined {
   const release = option ?? (process.env[VARIABLE]?.trim() || undefined)
   if (release === undefined || KNOWN_DEFAULTS.includes(release)) return release
-  const expected = KNOWN_DEFAULTS.map(known => `"${known}"`).join(' or ')
+  const names = KNOWN_DEFAULTS.map(known => `"${known}"`)
+  const expected = `${names.slice(0, -1).join(', ')} or ${names.at(-1)}`
   throw new TypeError(
     `${release === option ? 'defaults' : VARIABLE} is ${JSON.stringify(release)}: it must be the string ${expected}. ` +
       "The defaults of a later release need that release's SDK.",
   )
+}
+
+/** Returns the behaviors of the step that this message starts. */
+export function behaviorsOf(start: StartMessage | undefined): readonly string[] {
+  return start?.behaviors ?? (start?.defaults === '0.6' ? BEHAVIORS_OF_06 : [])
 }

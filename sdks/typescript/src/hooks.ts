@@ -47,8 +47,8 @@ function divertErrors(): void {
   process.emit = ((event: string, ...args: unknown[]) => {
     if (event === 'rejectionHandled' && owners.get(args[0] as object)?.unhandled.delete(args[0] as object)) return true
     const thrower = event === 'uncaughtException' && activeScope()
-    // Under the old defaults, a program's own listener still decides.
-    if (thrower && (thrower.hasNewDefaults || process.listenerCount(event) === 0)) {
+    // Under the defaults 0.5, a program's own listener still decides.
+    if (thrower && (thrower.has('failsAtUnhandledErrors') || process.listenerCount(event) === 0)) {
       thrower.failInCallback(args[0])
       return true
     }

@@ -123,7 +123,7 @@ class Call {
         unread = this.#parts.shift() ?? (await this.#pending.result).body
       }
       // A client looks at its signal only between chunks. With one event in each, an abort ends a replay at the same event.
-      const end = this.#pending.scope.hasNewDefaults ? unread.indexOf('\n\n') : -1
+      const end = this.#pending.scope.has('honorsClientOptions') ? unread.indexOf('\n\n') : -1
       const chunk = end < 0 ? unread : unread.slice(0, end + 2)
       unread = unread.slice(chunk.length)
       stream.enqueue(Buffer.from(chunk))

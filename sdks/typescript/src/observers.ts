@@ -82,7 +82,7 @@ function omitRepeatedLogs(): void {
     const print = console[level]
     console[level] = (...args: unknown[]) => {
       const scope = activeScope()
-      if (!(scope?.hasNewDefaults && (scope.isReplaying || scope.isSuspended))) print.apply(console, args)
+      if (!(scope?.has('omitsReplayedLogs') && (scope.isReplaying || scope.isSuspended))) print.apply(console, args)
     }
   }
 }

@@ -21,6 +21,7 @@ export interface StartMessage extends ScopeMessage {
   effects?: unknown[]
   conversation?: unknown
   defaults?: string
+  behaviors?: string[]
   runId: string
   rootRunId: string
   stepId: string

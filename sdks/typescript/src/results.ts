@@ -8,7 +8,7 @@ import { record, restore } from './values.ts'
 
 /** Writes what a function has returned. */
 export function written(result: unknown): unknown {
-  if (!currentScope().hasNewDefaults) return result
+  if (!currentScope().has('keepsValueTypes')) return result
   try {
     const recorded = record(result)
     encode(recorded)
@@ -20,7 +20,7 @@ export function written(result: unknown): unknown {
 }
 
 export function read(scope: Scope, recorded: unknown): unknown {
-  return scope.hasNewDefaults ? restore(recorded) : recorded
+  return scope.has('keepsValueTypes') ? restore(recorded) : recorded
 }
 
 /** Ends the step at an error, because the effect has happened, and the agent would take the error for its failure. */
@@ -28,7 +28,7 @@ export function afterEffect<T>(scope: Scope, convert: () => T): T {
   try {
     return convert()
   } catch (error) {
-    if (scope.hasNewDefaults) scope.fail(error)
+    if (scope.has('keepsValueTypes')) scope.fail(error)
     throw error
   }
 }

@@ -3,7 +3,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setMaxListeners } from 'node:events'
 import timers from 'node:timers'
-import { ORIGINAL_DEFAULTS } from './defaults.ts'
+import { behaviorsOf, type Behavior } from './defaults.ts'
 import { CoordinationError, PermanentFailure, Suspended } from './errors.ts'
 import { Aborted, callFacts, fromWire, toWire, Unrecordable } from './failures.ts'
 import { AWAIT_ALL, Guards } from './guards.ts'
@@ -154,9 +154,9 @@ export class Scope {
     setMaxListeners(0, this.signal)
   }
 
-  /** Whether the step began under the defaults of release 0.6, or later ones. */
-  get hasNewDefaults(): boolean {
-    return (this.start?.defaults ?? ORIGINAL_DEFAULTS) !== ORIGINAL_DEFAULTS
+  /** Whether the defaults under which the step began turn this behavior on. */
+  has(behavior: Behavior): boolean {
+    return behaviorsOf(this.start).includes(behavior)
   }
 
   get isStep(): boolean {
@@ -187,7 +187,7 @@ export class Scope {
   /** Ends the scope with this error, whatever its code does next. */
   fail(error: unknown): void {
     const wire = toWire(error, this.signal)
-    const facts = this.isStep ? {} : callFacts(error, wire.kind, [...this.sent.values()], this.hasNewDefaults)
+    const facts = this.isStep ? {} : callFacts(error, wire.kind, [...this.sent.values()], this.has('recordsErrors'))
     this.notify('return', { error: { ...wire, ...facts } })
   }
 
@@ -302,7 +302,7 @@ export class Scope {
   }
 
   #flush(): void {
-    const fault = this.guards.endActivation(this.pending.values(), this.isStep && this.hasNewDefaults)
+    const fault = this.guards.endActivation(this.pending.values(), this.isStep && this.has('failsAtUnhandledErrors'))
     if (fault) {
       this.#batch = []
       this.#outcome = { error: mistake(fault, this) }

@@ -5,7 +5,7 @@ import { GatewayError } from './errors.ts'
 import { Worker, type Backend, type Served } from './worker.ts'
 
 export interface ServeOptions {
-  /** The release whose defaults the program wants, such as `'0.6'`. It overrides the setting `Coordination:Defaults`. */
+  /** The release whose defaults the program wants, such as `'0.7'`. It overrides the setting `Coordination:Defaults`. */
   defaults?: string | undefined
   backends?: readonly Backend[]
 }

@@ -204,7 +204,10 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         start["requestBody"] = context.RequestBody is { } body ? NodeOf(body) : null;
         (start["fencingToken"], start["traceparent"]) = (context.FencingToken, Activity.Current?.Id);
         (context.Session.RepeatsReads, context.Session.Failures.NameOfMissing) = (true, "ctx.missing");
-        (start["defaults"], context.Session.Repeated.Options) = (context.Session.Defaults.Release, RepeatOptions());
+        context.Session.Repeated.Options = RepeatOptions();
+        // An SDK of release 0.6 reads the release, and later ones the behaviours.
+        start["defaults"] = context.Session.Defaults.Release;
+        start["behaviors"] = new JsonArray([.. context.Session.Defaults.SdkBehaviors.Select(name => (JsonNode)name)]);
         IRequestHandler[] handlers = [OfContext, .. services.GetService<IEnumerable<IRequestHandler>>() ?? []];
         var current = services.GetService<ProgramWorker>()?.Program ?? program;
         var execution = new RemoteExecution(current, context, services, handlers, agent) { Effects = toUndo };

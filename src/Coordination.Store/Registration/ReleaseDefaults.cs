@@ -2,9 +2,9 @@ namespace Coordination.Store;
 
 /// <summary>
 /// The defaults of a release, which a program chooses with <c>Coordination:Defaults</c>. Each behaviour that depends on this choice is a member here, and other
-/// code reads that member instead of comparing releases. A released instance never changes. Pure.
+/// code reads that member instead of comparing releases. A released instance never changes: a new member is turned on in <see cref="Newest"/> only. Pure.
 /// </summary>
-/// <param name="Release">Such as <c>0.6</c>.</param>
+/// <param name="Release">Such as <c>0.7</c>.</param>
 internal sealed record ReleaseDefaults(string Release)
 {
     public const string Setting = "Coordination:Defaults";
@@ -12,7 +12,7 @@ internal sealed record ReleaseDefaults(string Release)
     /// <summary>The defaults of a program that names none. They turn nothing on, so each entry point keeps the options with which it was released.</summary>
     public static ReleaseDefaults Original { get; } = new("0.5");
 
-    public static ReleaseDefaults Newest { get; } =
+    private static ReleaseDefaults Release06 { get; } =
         new("0.6")
         {
             Isolate = true,
@@ -47,9 +47,29 @@ internal sealed record ReleaseDefaults(string Release)
             HonorsIdempotencyKeys = true,
             BatchesWithTelemetry = true,
             ReadsWorkerSettings = true,
+            KeepsValueTypes = true,
+            KeepsUndeclaredMembers = true,
+            OmitsReplayedLogs = true,
+            FailsAtUnhandledErrors = true,
         };
 
-    public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Newest];
+    public static ReleaseDefaults Newest { get; } = Release06 with { Release = "0.7" };
+
+    public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Release06, Newest];
+
+    /// <summary>The members that an SDK implements, by their names in the gateway protocol. A gateway sends those that are on with each step.</summary>
+    public IEnumerable<string> SdkBehaviors =>
+        from behavior in new (string Name, bool IsOn)[]
+        {
+            ("recordsErrors", RecordsErrors),
+            ("honorsClientOptions", HonorsClientOptions),
+            ("keepsValueTypes", KeepsValueTypes),
+            ("keepsUndeclaredMembers", KeepsUndeclaredMembers),
+            ("omitsReplayedLogs", OmitsReplayedLogs),
+            ("failsAtUnhandledErrors", FailsAtUnhandledErrors),
+        }
+        where behavior.IsOn
+        select behavior.Name;
 
     /// <summary>Whether <c>IBus</c> and <c>NpgsqlDataSource</c> are left to the application.</summary>
     public bool Isolate { get; private init; }
@@ -146,6 +166,18 @@ internal sealed record ReleaseDefaults(string Release)
     /// <summary>Whether a .NET application reads <c>Coordination:Worker</c>, as a gateway does.</summary>
     public bool ReadsWorkerSettings { get; private init; }
 
+    /// <summary>Whether an SDK records values with their types, and fails the step if it cannot restore an effect's result. Otherwise they are plain JSON.</summary>
+    public bool KeepsValueTypes { get; private init; }
+
+    /// <summary>Whether an SDK that sets a shared record keeps the members that the agent's type does not declare.</summary>
+    public bool KeepsUndeclaredMembers { get; private init; }
+
+    /// <summary>Whether an SDK drops the logs that a replay repeats.</summary>
+    public bool OmitsReplayedLogs { get; private init; }
+
+    /// <summary>Whether an unhandled rejection or an error in a callback fails its TypeScript step before the next effect.</summary>
+    public bool FailsAtUnhandledErrors { get; private init; }
+
     /// <summary>Returns null if this release does not know them.</summary>
     public static ReleaseDefaults? Find(string release) => All.FirstOrDefault(defaults => defaults.Release == release.Trim());
 
@@ -163,6 +195,6 @@ internal sealed record ReleaseDefaults(string Release)
         string.IsNullOrWhiteSpace(value) || Find(value) is not null ? null : Refusal(Setting, value);
 
     public static string Refusal(string subject, string release) =>
-        $"{subject} is \"{release}\": it must be {string.Join(" or ", All.Select(defaults => defaults.Release))}. "
+        $"{subject} is \"{release}\": it must be {string.Join(", ", All.SkipLast(1).Select(defaults => defaults.Release))} or {Newest.Release}. "
         + "The defaults of a later release need that release.";
 }

@@ -4,7 +4,7 @@ namespace Coordination.TestHost;
 public sealed record TestHostOptions
 {
     /// <summary>
-    /// The release whose defaults the host has, such as <c>0.6</c>. Name those of your program, so that a test fails where production fails. If null, the variable
+    /// The release whose defaults the host has, such as <c>0.7</c>. Name those of your program, so that a test fails where production fails. If null, the variable
     /// <c>Coordination__Defaults</c> decides.
     /// </summary>
     public string? Defaults { get; init; }

@@ -4,7 +4,7 @@ namespace Coordination.Workers;
 public sealed partial class TestAgentContext
 {
     /// <summary>
-    /// The release whose defaults the step has, such as <c>0.6</c>. Name those of your workers, so that the test refuses what they refuse. Unless you set it,
+    /// The release whose defaults the step has, such as <c>0.7</c>. Name those of your workers, so that the test refuses what they refuse. Unless you set it,
     /// the variable <c>Coordination__Defaults</c> decides. An exported step has the defaults under which it began.
     /// </summary>
     /// <exception cref="ArgumentException">This release does not know those defaults.</exception>

@@ -1,4 +1,5 @@
 using Coordination.Compatibility.Tests.Stored;
+using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Programs;
 
@@ -13,12 +14,28 @@ public sealed class A_program_written_for_an_SDK_of_the_sixth_release : IDisposa
     public void Dispose() => folder.Delete(recursive: true);
 
     [Theory, MemberData(nameof(Sdks))]
-    public async Task Gets_the_same_results_on_the_test_host(string sdk)
+    public Task Gets_the_same_results_on_the_test_host(string sdk) => CheckAsync(SdkProgram.Current(sdk));
+
+    [Theory, MemberData(nameof(Sdks)), Trait("tier", "wide")]
+    public async Task Gets_the_same_results_with_the_released_SDK_on_the_current_gateway(string sdk)
+    {
+        const string Build = """
+            git -C "$0" archive 3e538e05 sdks | tar -x -C "$1"
+            cd "$1/sdks/typescript"
+            ln -s "$0/sdks/typescript/node_modules" .
+            PATH=$(dirname "$2"):$PATH npm run build
+            """;
+        await ChildProcess.RunAsync(["sh", "-ec", Build, ManualBlock.Root, folder.FullName, NodeEnvironment.Oldest]);
+
+        await CheckAsync(new SdkProgram(sdk, folder.FullName));
+    }
+
+    private static async Task CheckAsync(SdkProgram program)
     {
         await using var warehouse = await Warehouse.StartAsync([]);
 
         var results = await ChildProcess.RunAsync(
-            SdkProgram.Current(sdk).Command("checks", RentalCases.Release),
+            program.Command("checks", RentalCases.Release),
             ("WAREHOUSE_URL", warehouse.Url),
             ("COORDINATION_BIN", ChildProcess.Coordination)
         );

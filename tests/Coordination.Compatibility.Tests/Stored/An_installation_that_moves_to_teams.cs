@@ -16,7 +16,7 @@ namespace Coordination.Compatibility.Tests.Stored;
 /// An installation of the first release, killed in the middle of its work, goes on with today's programs and its old logins, and is moved to teams by the steps of
 /// docs/operating/teams.md. Customers ask for refunds all the while.
 /// </summary>
-[Trait("kind", "compatibility"), Trait("kind", "security"), Trait("needs", "servers"), Trait("req", "REG-09"), Trait("long", "wide")]
+[Trait("kind", "compatibility"), Trait("kind", "security"), Trait("needs", "servers"), Trait("req", "REG-09"), Trait("tier", "wide")]
 public sealed class An_installation_that_moves_to_teams : IAsyncDisposable
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);

@@ -7,7 +7,7 @@ using Npgsql;
 namespace Coordination.Compatibility.Tests.Stored;
 
 /// <summary>Teams that a release made. <see cref="Stored_work_on_servers"/> finishes the stored work under their logins.</summary>
-[Trait("kind", "compatibility"), Trait("kind", "security"), Trait("needs", "servers"), Trait("long", "wide")]
+[Trait("kind", "compatibility"), Trait("kind", "security"), Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class Stored_teams
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

@@ -54,17 +54,17 @@ public abstract class Stored_work
     [Theory, MemberData(nameof(Newest))]
     public Task Keeps_its_wait_reasons_reservations_and_backend_state(string release) => ShouldKeepWaitingAsync(release);
 
-    [Theory, MemberData(nameof(Middle)), Trait("long", "wide")]
+    [Theory, MemberData(nameof(Middle)), Trait("tier", "wide")]
     public Task Of_a_middle_release_is_whole_when_it_is_opened(string release) => ShouldBeWholeAsync(release);
 
-    [Theory, MemberData(nameof(Middle)), Trait("long", "wide")]
+    [Theory, MemberData(nameof(Middle)), Trait("tier", "wide")]
     public Task Of_a_middle_release_comes_to_its_right_end(string release) => ShouldEndAsync(release);
 
-    [Theory, MemberData(nameof(MiddleWithWaits)), Trait("long", "wide")]
+    [Theory, MemberData(nameof(MiddleWithWaits)), Trait("tier", "wide")]
     public Task Of_a_middle_release_keeps_its_wait_reasons_reservations_and_backend_state(string release) =>
         ShouldKeepWaitingAsync(release);
 
-    [Theory, MemberData(nameof(MiddleWithoutLedger)), Trait("req", "REG-08"), Trait("long", "wide")]
+    [Theory, MemberData(nameof(MiddleWithoutLedger)), Trait("req", "REG-08"), Trait("tier", "wide")]
     public Task Of_a_middle_release_has_its_costs_in_the_ledger_with_those_that_a_released_worker_adds(string release) =>
         ShouldHaveCostsAsync(release);
 

@@ -20,11 +20,11 @@ public abstract class Stored_work_of_an_SDK
     [Theory, MemberData(nameof(Newest))]
     public Task Has_intact_journals_when_it_is_opened(string release, string sdk) => ShouldBeIntactAsync(release, sdk);
 
-    [Theory, MemberData(nameof(Earlier)), Trait("long", "wide")]
+    [Theory, MemberData(nameof(Earlier)), Trait("tier", "wide")]
     public Task Of_an_earlier_release_ends_with_its_recorded_values_and_repeats_no_recorded_call(string release, string sdk) =>
         ShouldEndAsync(release, sdk);
 
-    [Theory, MemberData(nameof(Earlier)), Trait("long", "wide")]
+    [Theory, MemberData(nameof(Earlier)), Trait("tier", "wide")]
     public Task Of_an_earlier_release_has_intact_journals_when_it_is_opened(string release, string sdk) =>
         ShouldBeIntactAsync(release, sdk);
 
@@ -125,7 +125,7 @@ public sealed class Stored_work_of_an_SDK_on_SQLite : Stored_work_of_an_SDK
     private protected override SdkInstallation Open(StoredDatabase database) => new(((StoredSqlite)database).Place, broker: null);
 }
 
-[Trait("kind", "compatibility"), Trait("needs", "servers"), Trait("long", "wide")]
+[Trait("kind", "compatibility"), Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class Stored_work_of_an_SDK_on_servers : Stored_work_of_an_SDK
 {
     private protected override async Task<StoredDatabase> LoadAsync(StoredRelease release, string sdk) =>

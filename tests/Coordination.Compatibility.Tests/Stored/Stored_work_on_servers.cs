@@ -9,20 +9,20 @@ public sealed class Stored_work_on_servers : Stored_work
 {
     public static TheoryData<string> Earlier => StoredRelease.Where(release => release != StoredRelease.Newest);
 
-    [Fact, Trait("long", "wide")]
+    [Fact, Trait("tier", "wide")]
     public Task Of_the_first_release_is_whole_when_it_is_opened() => ShouldBeWholeAsync(StoredRelease.First.Name);
 
-    [Fact, Trait("long", "wide")]
+    [Fact, Trait("tier", "wide")]
     public Task Of_the_first_release_comes_to_its_right_end() => ShouldEndAsync(StoredRelease.First.Name);
 
-    [Fact, Trait("req", "REG-08"), Trait("long", "wide")]
+    [Fact, Trait("req", "REG-08"), Trait("tier", "wide")]
     public Task Of_the_first_release_has_its_costs_in_the_ledger_with_those_that_a_released_worker_adds() =>
         ShouldHaveCostsAsync(StoredRelease.First.Name);
 
     [Theory, MemberData(nameof(Newest))]
     public Task Has_the_timestamp_columns_that_are_recognized_by_name_on_SQLite(string release) => ShouldHaveTheSameMomentsAsync(release);
 
-    [Theory, MemberData(nameof(Earlier)), Trait("long", "wide")]
+    [Theory, MemberData(nameof(Earlier)), Trait("tier", "wide")]
     public Task Of_an_earlier_release_has_the_timestamp_columns_that_are_recognized_by_name_on_SQLite(string release) =>
         ShouldHaveTheSameMomentsAsync(release);
 

@@ -6,8 +6,8 @@ namespace Coordination.Compatibility.Tests.Stored;
 [Trait("kind", "compatibility")]
 public sealed class Stored_work_under_named_defaults
 {
-    /// <summary>The defaults that the continuing host and worker name. The stored steps keep 0.6 under each of them.</summary>
-    private static readonly string[] Continuing = ["0.6"];
+    /// <summary>The defaults that the continuing host and worker name. The stored steps keep 0.6.</summary>
+    private static readonly string[] Continuing = [Testing.TestDefaults.Newest];
 
     private static readonly string[] BeforeTheWait = ["deposit", "reserve", "card", "invoice", "lock", "lock"];
 
@@ -28,7 +28,7 @@ public sealed class Stored_work_under_named_defaults
     [Theory, MemberData(nameof(InSdks)), Trait("tier", "ci")]
     public Task Is_continued_by_an_SDK_on_SQLite(string release, string sdk, string defaults) => OnSqliteAsync(release, sdk, defaults);
 
-    [Theory, MemberData(nameof(InSdks)), Trait("needs", "servers"), Trait("long", "wide")]
+    [Theory, MemberData(nameof(InSdks)), Trait("needs", "servers"), Trait("tier", "wide")]
     public Task Is_continued_by_an_SDK_on_servers(string release, string sdk, string defaults) => OnServersAsync(release, sdk, defaults);
 
     private static async Task OnSqliteAsync(string release, string language, string defaults)

@@ -8,7 +8,7 @@ using Npgsql;
 namespace Coordination.Compatibility.Tests.Stored;
 
 /// <summary>EF Core upgrades a database and a script creates a new one, which <c>The_schema_folder</c> compares with <c>schema/</c>.</summary>
-[Trait("kind", "compatibility"), Trait("long", "wide")]
+[Trait("kind", "compatibility"), Trait("tier", "wide")]
 public sealed class The_schema_of_an_upgraded_database
 {
     // Only EF Core creates its lock table.

@@ -29,4 +29,4 @@ const stream = agent('stream.v1', { input: Work, output: z.object({ direct: z.nu
   gateway: await firstPart(new OpenAI(ctx.model('scripted')), key),
 }))
 
-await serve([rows, stream], { defaults: '0.6' })
+await serve([rows, stream], { defaults: '0.7' })

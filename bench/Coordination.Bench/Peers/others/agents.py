@@ -72,4 +72,4 @@ async def stream(work: Work, ctx: Context) -> Times:
     )
 
 
-serve([rows, stream], defaults="0.6", lifespan=lifespan)
+serve([rows, stream], defaults="0.7", lifespan=lifespan)

@@ -59,7 +59,7 @@ def supply_facts(call: Pending, tool: JsonObject, result: object) -> None:
 
 def arguments(args: object) -> JsonObject:
     """Return the request's members. Its identity omits default values, so that a new optional field changes nothing."""
-    if not current_scope().has_new_defaults:
+    if not current_scope().has("keepsValueTypes"):
         return {"args": _as_object(dump(args))}
     whole, identity = _values.with_sorted_sets(args), _values.with_sorted_sets(args, exclude_defaults=True)
     return {"args": _as_object(whole)} | ({} if identity == whole else {"identity": _as_object(identity)})
@@ -68,7 +68,7 @@ def arguments(args: object) -> JsonObject:
 def stable(value: object, write: Callable[[object], Json] = dump_for_reader) -> Json:
     """Write a value by which a replay recognizes its request."""
     written = write(value)
-    return _values.with_sorted_sets(value) if current_scope().has_new_defaults else written
+    return _values.with_sorted_sets(value) if current_scope().has("keepsValueTypes") else written
 
 
 def _as_object(written: Json) -> Json:

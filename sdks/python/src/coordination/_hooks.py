@@ -105,7 +105,7 @@ def _unless_replayed(handle: Callable[[logging.Logger, logging.LogRecord], None]
     @functools.wraps(handle)
     def filtered(logger: logging.Logger, record: logging.LogRecord) -> None:
         scope = SCOPE.get()
-        if not (scope and scope.has_new_defaults and (scope.is_replaying or scope.is_suspended)):
+        if not (scope and scope.has("omitsReplayedLogs") and (scope.is_replaying or scope.is_suspended)):
             handle(logger, record)
 
     return filtered

@@ -99,7 +99,7 @@ class _Call:
             try:
                 await pending.result()
             except asyncio.CancelledError:
-                if task.cancelling() or not pending.scope.has_new_defaults:
+                if task.cancelling() or not pending.scope.has("honorsClientOptions"):
                     raise
 
     async def _arrival(self) -> JsonObject:

@@ -15,7 +15,7 @@ from ._unrecorded import AgentState
 
 def written(result: object, kind: Any = Any) -> Json:
     """Write a function's result. If a declared type restores it, it gets no tags, so its class can be renamed."""
-    if not current_scope().has_new_defaults:
+    if not current_scope().has("keepsValueTypes"):
         return dump_for_reader(result)
     try:
         plain = _plain(result) if kind is not Any else None
@@ -33,7 +33,7 @@ def written(result: object, kind: Any = Any) -> Json:
 
 def read(recorded: Json, declared: Any, annotated: Any = Any) -> Any:
     """Return a recorded result. `declared` converts it, and `annotated` only describes what the function returns."""
-    if not (current_scope().has_new_defaults and _values.has_tags(recorded)):
+    if not (current_scope().has("keepsValueTypes") and _values.has_tags(recorded)):
         return load_recorded(recorded, declared or annotated)
     value = _values.restore(recorded)
     try:
@@ -49,7 +49,7 @@ def after_effect() -> Iterator[None]:
     try:
         yield
     except Exception as error:
-        if scope.has_new_defaults:
+        if scope.has("keepsValueTypes"):
             scope.fail(error)
         raise
 

@@ -143,10 +143,9 @@ class Scope:
     def is_step(self) -> bool:
         return bool(self.start["scope"] == self.number)
 
-    @property
-    def has_new_defaults(self) -> bool:
-        """Whether the step began under the defaults of release 0.6, or later ones."""
-        return bool(self.start.get("defaults", _defaults.ORIGINAL) != _defaults.ORIGINAL)
+    def has(self, behavior: _defaults.Behavior) -> bool:
+        """Whether the defaults under which the step began turn this behavior on."""
+        return behavior in _defaults.behaviors_of(self.start)
 
     def run(self, code: Callable[[], Awaitable[Json]], inherited: Context | None = None) -> None:
         """Start the scope's code as its first activation. It inherits context variables, except the SDK's own."""
@@ -216,7 +215,7 @@ class Scope:
         """End the scope with this error, whatever its code does next."""
         wire = _failures.to_wire(error)
         if not self.is_step:
-            wire |= _failures.call_facts(error, wire["kind"], self.sent, records_errors=self.has_new_defaults)
+            wire |= _failures.call_facts(error, wire["kind"], self.sent, records_errors=self.has("recordsErrors"))
         self.notify("return", error=wire)
 
     def exit(self, error: SystemExit | KeyboardInterrupt) -> None:

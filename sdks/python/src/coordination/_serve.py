@@ -28,7 +28,7 @@ def serve(
 ) -> None:
     """Serve agents and voters until the gateway stops. Call it on the main thread, outside an event loop.
 
-    `defaults` names the release whose defaults the program wants, such as "0.6". It overrides the setting
+    `defaults` names the release whose defaults the program wants, such as "0.7". It overrides the setting
     `Coordination:Defaults`.
 
     `lifespan` returns an asynchronous context manager, which is entered on the agents' event loop before the first

@@ -89,7 +89,7 @@ def _wrap(
             whole = own.bind_partial()
             whole.arguments.update(arguments | {_KEY: message.get("key")})
             result = await call_function(function, whole)
-            return _results.written(result) if current_scope().has_new_defaults else dump(result)
+            return _results.written(result) if current_scope().has("keepsValueTypes") else dump(result)
 
         # Release 0.5 recorded an injected argument that is JSON, and a stored step must replay with equal arguments.
         recorded = {name: value for name, value in arguments.items() if name not in injected or _is_json(value)}
@@ -102,7 +102,7 @@ def _wrap(
         if "text" in result:
             return result["text"]
         with _results.after_effect():
-            value = _values.restore(result.get("value")) if scope.has_new_defaults else result.get("value")
+            value = _values.restore(result.get("value")) if scope.has("keepsValueTypes") else result.get("value")
             _effects.supply_facts(pending, tool, value)
             return value
 

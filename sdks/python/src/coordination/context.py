@@ -474,7 +474,7 @@ class Context:
         scope = current_scope()
         stored = await scope.immediate("record", name=name)
         value: T | None = None if stored is None else load_recorded(stored, kind)
-        if scope.has_new_defaults:
+        if scope.has("keepsUndeclaredMembers"):
             self._read_records[name] = (deepcopy(stored), None if value is None else dump(value, kind))
         return value
 

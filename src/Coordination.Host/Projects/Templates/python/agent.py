@@ -33,4 +33,4 @@ async def refund(request: Request, ctx: Context) -> Refund:
 
 
 if __name__ == "__main__":
-    serve([refund], defaults="0.6")
+    serve([refund], defaults="0.7")

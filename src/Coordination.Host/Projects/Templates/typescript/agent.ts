@@ -16,4 +16,4 @@ export const refund = agent('refund.v1', { input: Request, output: Refund }, asy
   return { paid: true }
 })
 
-if (import.meta.main) await serve([refund], { defaults: '0.6' })
+if (import.meta.main) await serve([refund], { defaults: '0.7' })
