@@ -6,7 +6,7 @@ namespace Coordination.Api.Tests;
 
 /// <summary>Repeats on PostgreSQL and RabbitMQ the tests whose routes have statements of their own.</summary>
 [Trait("needs", "servers")]
-public sealed class A_chat_on_servers(A_chat_on_servers.Servers desk, Shop shop, ChatPage page, A_shop_s_chat.SecondTab second)
+public sealed class A_chat_on_servers(A_chat_on_servers.Servers desk, ChatPage page, A_shop_s_chat.SecondTab second)
     : IClassFixture<A_chat_on_servers.Servers>,
         IClassFixture<ChatPage>,
         IClassFixture<A_shop_s_chat.SecondTab>
@@ -33,7 +33,7 @@ public sealed class A_chat_on_servers(A_chat_on_servers.Servers desk, Shop shop,
 
     [Fact]
     public Task Stores_its_idempotency_keys() =>
-        new The_edges_of_a_request(desk, shop).A_key_identifies_a_turn_and_keeps_a_repeated_deletion_from_a_new_conversation();
+        new The_edges_of_a_request(desk).A_key_identifies_a_turn_and_keeps_a_repeated_deletion_from_a_new_conversation();
 
     public class Servers : ChatApplication
     {

@@ -107,7 +107,8 @@ public sealed class A_general_A2A_client(ChatApplication desk)
     [Fact]
     public async Task Gets_a_refused_subscription_as_an_error_with_its_reason()
     {
-        var reply = await desk.As(subject).PostAsync(Route, Call("SubscribeToTask", new { id = "x" }), ("A2A-Version", "1.0"));
+        var reply = await desk.As(subject)
+            .PostAsync(Route, Call("SubscribeToTask", new { id = "x" }), ("A2A-Version", "1.0"), ("User-Agent", "client/1.0"));
 
         (reply.ContentType, reply["error/code"], reply["error/data/0/reason"]).ShouldBe(("application/json", "-32001", "TASK_NOT_FOUND"));
     }

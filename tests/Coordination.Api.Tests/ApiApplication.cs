@@ -33,7 +33,7 @@ public abstract class ApiApplication : IAsyncLifetime
 
     protected virtual string Environment => Environments.Production;
 
-    protected virtual string? Defaults => null;
+    protected virtual string Defaults => TestDefaults.Newest;
 
     /// <summary>Returns a token that <see cref="AddTokens"/> accepts. Roles and tenants are separated by commas.</summary>
     internal static string Token(string subject, string roles = "", string tenants = "acme") => $"{subject}~{roles}~{tenants}";

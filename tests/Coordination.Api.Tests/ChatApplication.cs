@@ -10,12 +10,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Api.Tests;
 
-/// <summary>An application with the defaults 0.6. Its entry <c>rich</c> shows everything, and <c>plain</c> nothing.</summary>
+/// <summary>An application whose entry <c>rich</c> shows everything, and <c>plain</c> nothing.</summary>
 public class ChatApplication : ApiApplication
 {
     public static AgentContract<Line, Shop.Reply> Assistant { get; } = new("assistant");
-
-    protected override string? Defaults => "0.6";
 
     protected override void Configure(WebApplicationBuilder builder)
     {

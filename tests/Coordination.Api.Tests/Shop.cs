@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Api.Tests;
 
 /// <summary>The application that most tests share. Each test uses subjects of its own.</summary>
-public sealed class Shop : ApiApplication
+public class Shop : ApiApplication
 {
     public const string Page = "https://app.example.org";
 

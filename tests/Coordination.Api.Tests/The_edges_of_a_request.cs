@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Api.Tests;
 
-public sealed class The_edges_of_a_request(ChatApplication desk, Shop shop)
+public sealed class The_edges_of_a_request(ChatApplication desk)
 {
     private static readonly (string, string) Key = ("Idempotency-Key", "k 1");
 
@@ -27,10 +27,12 @@ public sealed class The_edges_of_a_request(ChatApplication desk, Shop shop)
         (await desk.QueryAsync(stored)).ShouldBeEmpty();
     }
 
-    [Theory, InlineData(true), InlineData(false)]
-    public async Task A_key_identifies_a_message_under_the_new_defaults(bool hasNewDefaults)
+    [Theory, InlineData(TestDefaults.Newest), InlineData("0.5")]
+    public async Task A_key_identifies_a_message_under_the_new_defaults(string defaults)
     {
-        var client = hasNewDefaults ? Client : shop.As(subject);
+        await using var shop = new ShopWith(defaults);
+        await shop.InitializeAsync();
+        var client = shop.As(subject);
         var run = (await client.PostAsync("agents/clerk/runs?wait=20", new { input = new { @do = "ask" } }))["id"];
         var message = new { name = "note", payload = "one" };
 
@@ -39,7 +41,7 @@ public sealed class The_edges_of_a_request(ChatApplication desk, Shop shop)
             await client.PostAsync($"runs/{run}/messages", message, Key)
         );
 
-        (first.ShouldHave(202)["id"] == second.ShouldHave(202)["id"]).ShouldBe(hasNewDefaults);
+        (first.ShouldHave(202)["id"] == second.ShouldHave(202)["id"]).ShouldBe(defaults != "0.5");
     }
 
     [Fact]
@@ -136,5 +138,10 @@ public sealed class The_edges_of_a_request(ChatApplication desk, Shop shop)
         var reply = (await Client.PostAsync("agents/once/runs?wait=20", body)).ShouldHave(status);
 
         (reply["output/text"] ?? reply["detail"]).ShouldNotBeNull().ShouldContain(status == 200 ? "Köln" : "UTF-16");
+    }
+
+    private sealed class ShopWith(string defaults) : Shop
+    {
+        protected override string Defaults => defaults;
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Coordination.Testing;
 
 namespace Coordination.Faults.Node;
 
@@ -72,7 +73,7 @@ internal sealed record NodeSettings
         {
             Roles = roles.Split(','),
             Name = Text("FAULTS_NAME"),
-            Defaults = Environment.GetEnvironmentVariable("FAULTS_DEFAULTS") ?? "0.6",
+            Defaults = Environment.GetEnvironmentVariable("FAULTS_DEFAULTS") ?? TestDefaults.Newest,
             Broker = Text("FAULTS_BROKER"),
             Database = Text("FAULTS_DATABASE"),
             Ledger = Text("FAULTS_LEDGER"),

@@ -32,6 +32,8 @@ public sealed class A_fleet_of_two_versions(A_fleet_of_two_versions.Released rel
         {
             Seed = Seed,
             Earlier = await released.ProgramAsync(release),
+            // A fleet keeps its defaults during an upgrade.
+            Defaults = Version.Parse(release) >= new Version(0, 6) ? Version.Parse(release).ToString(2) : MatrixSettings.OriginalDefaults,
             Kills = 5,
             Runs = 120,
             // A worker of 0.1.0 refuses a step that has a history, and only a later host then tries another worker.

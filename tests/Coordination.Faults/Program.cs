@@ -58,8 +58,8 @@ const string Usage = """
         --unlocked  a control: the plans name no locks, and the suite must fail
     The matrix or the ballots with an earlier version of the product, which today's replaces in the middle:
         --earlier PROGRAM   Coordination.Faults.Node as that version builds it
-    Every process has the defaults 0.6, except in a fleet that is upgraded. The matrix can have others:
-        --defaults RELEASE  0.5 or 0.6
+    Every process has the newest defaults, except in a fleet that is upgraded. The matrix can have others:
+        --defaults RELEASE  such as 0.5
     Exit code: 0 no violation, 1 violations or a run that proves nothing, 2 unknown argument.
     """;
 

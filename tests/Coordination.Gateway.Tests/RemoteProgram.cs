@@ -54,6 +54,7 @@ internal sealed class RemoteProgram(Child process, ProgramConnection connection)
                 Input = default,
                 TimeoutMs = 0,
             },
+            DefaultsOfNewStep = Store.ReleaseDefaults.Newest,
             Policy = ReplayPolicies.For(true),
             Replay = () => new ReplaySettings(),
             AgentType = "test",

@@ -2,6 +2,7 @@ using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
 using Coordination.Host.Settings;
 using Coordination.Sagas.Runs;
+using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Host.Tests;
@@ -11,8 +12,8 @@ public sealed class The_defaults_of_the_host
     [Theory]
     [InlineData("", "", LoopPolicy.Warn, false)]
     [InlineData("", "Hold", LoopPolicy.Hold, false)]
-    [InlineData("0.6", "", LoopPolicy.Hold, true)]
-    [InlineData("0.6", "Warn", LoopPolicy.Warn, true)]
+    [InlineData(TestDefaults.Newest, "", LoopPolicy.Hold, true)]
+    [InlineData(TestDefaults.Newest, "Warn", LoopPolicy.Warn, true)]
     public async Task Follow_the_variables_that_Compose_sets(string defaults, string loops, LoopPolicy expected, bool hasStrictSchemas)
     {
         var environment = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase)
@@ -38,9 +39,9 @@ public sealed class The_defaults_of_the_host
     [InlineData("gateway", "--test", "--", "true")]
     public async Task Must_be_those_of_a_known_release(params string[] command)
     {
-        var typed = await Typed.RunAsync(new(StringComparer.OrdinalIgnoreCase) { ["Coordination__Defaults"] = "0.7" }, command);
+        var typed = await Typed.RunAsync(new(StringComparer.OrdinalIgnoreCase) { ["Coordination__Defaults"] = "9.9" }, command);
 
         typed.ExitCode.ShouldBe(ExitCode.Usage);
-        typed.All.ShouldContain("Coordination:Defaults is \"0.7\": it must be 0.5 or 0.6.");
+        typed.All.ShouldContain("Coordination:Defaults is \"9.9\": it must be 0.5, 0.6 or 0.7.");
     }
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Coordination.Host.CommandLine;
+using Coordination.Testing;
 
 namespace Coordination.Host.Tests;
 
@@ -30,6 +31,8 @@ internal sealed partial record Typed(int ExitCode, string Out, string Error)
         CancellationToken cancellationToken = default
     )
     {
+        environment = new(environment, environment.Comparer);
+        environment.TryAdd(TestDefaults.Variable, TestDefaults.Newest);
         using var reader = new StringReader(input);
         await using var output = new StringWriter();
         await using var error = new StringWriter();

@@ -69,7 +69,7 @@ internal sealed class Site : IAsyncDisposable
         using var output = new StringWriter();
         var terminal = new Terminal(TextReader.Null, output, output)
         {
-            Environment = new Dictionary<string, string?> { ["MAIL_TOKEN"] = Token },
+            Environment = new Dictionary<string, string?> { ["MAIL_TOKEN"] = Token, [TestDefaults.Variable] = TestDefaults.Newest },
         };
         return (await CoordinationCommand.RunAsync(arguments, terminal, CancellationToken.None), output.ToString());
     }

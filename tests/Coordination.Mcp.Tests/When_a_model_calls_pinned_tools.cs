@@ -89,7 +89,7 @@ public sealed class When_a_model_calls_pinned_tools
     public async Task An_error_of_the_tool_is_a_recorded_result(string act)
     {
         await using var site = await Site.PinnedAsync();
-        var (mail, context) = (site.Load(), new TestAgentContext());
+        var (mail, context) = (site.Load(), new TestAgentContext { StrictReplay = false });
 
         var told = await Site.TalkAsync(
             context,
@@ -116,7 +116,7 @@ public sealed class When_a_model_calls_pinned_tools
                 .ToolLoop(provider.Client(WireFormat.OpenAIChat))
                 .GetResponseAsync("Go on.", new ChatOptions { Tools = [new ApprovalRequiredAIFunction(attempt.McpTool(mail, "send"))] });
 
-        (await Should.ThrowAsync<EffectFailure>(context.CallMcpAsync(mail, "label")))
+        (await Should.ThrowAsync<EffectFailure>(new TestAgentContext().CallMcpAsync(mail, "label")))
             .Detail.ShouldNotBeNull()
             .ShouldContain("needs a decision");
         var question = await Should.ThrowAsync<InputRequiredException>(TalkAsync(context));

@@ -22,6 +22,7 @@ internal sealed class Embedded : IAsyncDisposable
     private Action<IServiceCollection>? more;
     private Action<AgentOptions>? options;
     private Action<CoordinationBuilder>? servers;
+    private string defaults = TestDefaults.Newest;
     private IHost host = null!;
 
     public RunClient Runs => host.Services.GetRequiredService<RunClient>();
@@ -36,7 +37,8 @@ internal sealed class Embedded : IAsyncDisposable
     public static async Task<Embedded> StartAsync(
         Action<IServiceCollection>? more = null,
         Action<AgentOptions>? agent = null,
-        Action<CoordinationBuilder>? servers = null
+        Action<CoordinationBuilder>? servers = null,
+        string defaults = TestDefaults.Newest
     )
     {
         var embedded = new Embedded
@@ -44,6 +46,7 @@ internal sealed class Embedded : IAsyncDisposable
             more = more,
             options = agent,
             servers = servers,
+            defaults = defaults,
         };
         await embedded.OpenAsync();
         return embedded;
@@ -136,7 +139,7 @@ internal sealed class Embedded : IAsyncDisposable
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Logging.ClearProviders();
         servers ??= c => c.UseInMemory().UseSqlite(Path.Combine(folder.FullName, "test.db"));
-        builder.Services.AddCoordination(c => servers(c.AddRuns()));
+        builder.Services.AddCoordinationDefaults(defaults).AddCoordination(c => servers(c.AddRuns()));
         builder.Services.AddSingleton(jobs).AddAgent<JobAgent>("agent", options);
         builder.Services.ConfigureWorkers(workers =>
         {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using Coordination.Testing;
 using Coordination.Testing.Providers;
 using Coordination.Workers;
 using Microsoft.Extensions.AI;
@@ -50,11 +51,11 @@ internal sealed class Shop
         );
 
     /// <summary>A context whose answers the test can add to between attempts.</summary>
-    public static TestAgentContext Context(out Action<string, object> answer)
+    public static TestAgentContext Context(out Action<string, object> answer, string defaults = TestDefaults.Newest)
     {
         var answers = new Dictionary<string, JsonElement>();
         answer = (id, value) => answers[id] = JsonSerializer.SerializeToElement(value);
-        return new TestAgentContext { Answers = answers };
+        return new TestAgentContext { Answers = answers, Defaults = defaults };
     }
 
     /// <summary>As user code does: catches everything and goes on with a default.</summary>

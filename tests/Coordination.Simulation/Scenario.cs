@@ -37,6 +37,9 @@ internal sealed record Scenario
 {
     public required int Seed { get; init; }
 
+    /// <summary>The defaults of every process. Consecutive seeds take turns.</summary>
+    public ReleaseDefaults Defaults => ReleaseDefaults.All[Seed % ReleaseDefaults.All.Count];
+
     /// <summary>One process with an in-memory transport, as with SQLite; otherwise several processes around a broker.</summary>
     public required bool Embedded { get; init; }
 

@@ -127,7 +127,7 @@ public sealed class A_scaler_that_scrapes_a_host : IDisposable
                 ["Coordination:Deployment:Successor"] = successor,
             }
         );
-        builder.AddCoordination(defaults: "0.6").AddAgent<Payer>(Contract, agent => agent.Definition = definition);
+        builder.AddCoordination(defaults: TestDefaults.Newest).AddAgent<Payer>(Contract, agent => agent.Definition = definition);
         builder.Services.AddSingleton(new Build(definition, bank.Task));
         var worker = builder.Build();
         await worker.StartAsync(Cancel);

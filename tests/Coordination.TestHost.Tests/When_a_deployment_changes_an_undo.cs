@@ -1,6 +1,7 @@
 using Coordination.Client;
 using Coordination.Contracts;
 using Coordination.TestHost.Tests.Deployment;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -109,7 +110,11 @@ public sealed class When_a_deployment_changes_an_undo : IDisposable
     }
 
     private static Task<CoordinationTestHost> StartAsync(Build build) =>
-        CoordinationTestHost.StartAsync(coordination => build.AddTo(coordination.Services), new() { Defaults = "0.6" }, Token);
+        CoordinationTestHost.StartAsync(
+            coordination => build.AddTo(coordination.Services),
+            new() { Defaults = TestDefaults.Newest },
+            Token
+        );
 
     /// <summary>Leaves a run that has made its effects and waits for a person, in the folder's database and in an export.</summary>
     private async Task<Guid> SubmitAndStopAsync(Build build)

@@ -20,7 +20,8 @@ public sealed partial class The_list_of_requirements
             .ShouldBeEmpty("Add a row for each of these ids to tests/requirements.md.");
     }
 
-    internal static IEnumerable<string> IdsIn(string source) => RequirementTrait().Matches(source).Select(trait => trait.Groups["id"].Value);
+    internal static IEnumerable<string> IdsIn(string source) =>
+        RequirementTrait().Matches(source).Select(trait => trait.Groups["id"].Value);
 
     [GeneratedRegex("""Trait\(\s*"req",\s*"(?<id>[^"]+)"\s*\)""", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1_000)]
     private static partial Regex RequirementTrait();

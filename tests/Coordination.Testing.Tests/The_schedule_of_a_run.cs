@@ -23,14 +23,25 @@ public sealed class The_schedule_of_a_run
     }
 
     [Fact]
-    public void Of_the_suite_wide_has_exactly_the_tests_that_a_run_of_all_tests_omits()
+    public void Of_the_suite_wide_has_the_tests_that_a_run_of_all_tests_omits_and_a_subject_for_each_of_their_programs()
     {
         var suite = ExtendedSuite.All.Single(one => one.Name == ExtendedSuite.Wide);
+        var folder = Directory.CreateTempSubdirectory("coordination-schedule-");
+        TestProgram[] programs = [WithTrait("Coordination.Slow.Pages.Tests", "wide"), WithTrait("Coordination.Quick.Tests", "ci")];
 
-        var filters = Schedule.Extended(ThisProgram, "containers", suite).SelectMany(phase => phase.Parts).Select(part => part.Choice[1]);
+        var parts = Schedule.Extended(programs, "containers", suite).SelectMany(phase => phase.Parts).ToList();
+        var subjects = Schedule.SubjectsOfWide(programs);
 
-        filters.ShouldBe(["/[(long!=*)&(tier=wide)&(run!=alone)]"]);
-        Schedule.SubjectsOfWide(ThisProgram)["testing"].ShouldBe(ThisProgram[0]);
+        folder.Delete(recursive: true);
+        parts.Select(part => (part.Program, part.Choice[1])).ShouldBe([(programs[0], "/[(long!=*)&(tier=wide)&(run!=alone)]")]);
+        subjects.Keys.ShouldBe(["Slow.Pages"]);
+
+        TestProgram WithTrait(string name, string tier)
+        {
+            var program = new TestProgram(name, Path.Combine(folder.FullName, name));
+            File.WriteAllText(program.File + ".dll", $"\u0004tier{(char)tier.Length}{tier}");
+            return program;
+        }
     }
 
     [Fact]

@@ -35,11 +35,8 @@ public sealed partial class The_tests_of_every_commit
     public void That_run_in_parallel_stay_within_their_time_budget()
     {
         var measured = Table.SelectMany(row => row.Class.Split('.', '+')).ToHashSet(StringComparer.Ordinal);
-        var unmeasured = Sources
-            .Where(source => !IsWide(source) && !source.Contains("""Trait("long", """, StringComparison.Ordinal))
-            .SelectMany(source => TestClass().Matches(source).Select(match => match.Groups["name"].Value))
-            .Except(measured)
-            .ToList();
+        var omitted = Sources.Where(source => IsWide(source) || source.Contains("""Trait("long", """, StringComparison.Ordinal));
+        var unmeasured = Sources.SelectMany(ClassesIn).Except(omitted.SelectMany(ClassesIn)).Except(measured).ToList();
 
         var seconds = Table.Where(row => !row.IsAlone).Sum(row => row.Seconds) + (unmeasured.Count * SecondsOfUnmeasuredClass);
 
@@ -57,6 +54,8 @@ public sealed partial class The_tests_of_every_commit
 
         ids.GroupBy(use => use.Id).Where(uses => uses.All(use => use.IsWide)).Select(uses => uses.Key).ShouldBeEmpty();
     }
+
+    private static IEnumerable<string> ClassesIn(string source) => TestClass().Matches(source).Select(match => match.Groups["name"].Value);
 
     private static bool IsWide(string source) => source.Contains(Wide, StringComparison.Ordinal);
 

@@ -35,7 +35,7 @@ public sealed class A_shared_record
     public async Task Starts_each_attempt_from_its_stored_value_and_with_a_higher_token()
     {
         var context = new TestAgentContext { FencingToken = 7, Records = { ["n"] = 1 } };
-        context.Record<int>("n").Set(2);
+        context.Record<int>("n").Set(context.Record<int>("n").Value + 1);
 
         var next = await context.NextAttemptAsync();
 

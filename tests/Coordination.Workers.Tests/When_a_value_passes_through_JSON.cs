@@ -31,7 +31,7 @@ public sealed class When_a_value_passes_through_JSON
     [Fact]
     public async Task A_member_that_cannot_be_restored_reaches_the_first_execution()
     {
-        var payment = await new TestAgentContext().Read<Payment>(
+        var payment = await new TestAgentContext { Defaults = "0.5" }.Read<Payment>(
             "payment",
             null,
             _ => Task.FromResult<Payment>(new CardPayment(5, "visa"))
@@ -67,7 +67,7 @@ public sealed class When_a_value_passes_through_JSON
     [Fact]
     public async Task Internal_properties_distinguish_calls_and_reach_the_first_execution()
     {
-        var context = new TestAgentContext();
+        var context = new TestAgentContext { Defaults = "0.5" };
 
         foreach (var cents in (int[])[1, 2])
             (await context.Read("price", new Quote { Cents = cents }, _ => Task.FromResult(new Quote { Cents = cents }))).Cents.ShouldBe(
@@ -80,13 +80,13 @@ public sealed class When_a_value_passes_through_JSON
     {
         var rates = new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase) { ["EUR"] = 1 };
 
-        (await new TestAgentContext().Read("rates", null, _ => Task.FromResult(rates))).ShouldContainKey("eur");
+        (await new TestAgentContext { Defaults = "0.5" }.Read("rates", null, _ => Task.FromResult(rates))).ShouldContainKey("eur");
     }
 
     [Fact]
     public async Task A_replay_is_held_at_a_value_that_it_would_change()
     {
-        var first = new TestAgentContext();
+        var first = new TestAgentContext { Defaults = "0.5" };
         await ReadAsync(first);
 
         var held = await Should.ThrowAsync<InputRequiredException>(ReadAsync(await first.NextAttemptAsync()));

@@ -7,7 +7,11 @@ from typing import Any
 import pytest
 from jsonschema import Draft202012Validator  # type: ignore[import-untyped]
 
+from coordination import _defaults
 from coordination._worker import Worker
+
+# Every test host and program has the newest defaults. A test of older behavior names its release.
+os.environ["Coordination__Defaults"] = _defaults.KNOWN[-1]  # noqa: SIM112
 
 SCHEMA = json.loads((Path(__file__).parents[3] / "docs/reference/gateway-protocol.json").read_text())
 

@@ -14,4 +14,4 @@ async def shop(order: Order, ctx: Context) -> bool:
 
 
 if __name__ == "__main__":
-    serve([shop], defaults="0.6")
+    serve([shop], defaults="0.7")

@@ -3,9 +3,9 @@
 import asyncio
 import json
 from collections.abc import Awaitable, Callable
-from typing import Any
+from typing import Any, get_args
 
-from coordination import Agent
+from coordination import Agent, _defaults
 from coordination._loop import ActivationLoop
 from coordination._worker import Worker
 
@@ -35,6 +35,8 @@ class ScriptedGateway:
 
     async def start(self, input: object = None, **more: Any) -> Any:
         step = {"runId": RUN_ID, "rootRunId": RUN_ID, "stepId": "s", "attempt": 1, "tenant": "t", "method": "execute"}
+        if "defaults" not in more:
+            step |= {"defaults": _defaults.KNOWN[-1], "behaviors": get_args(_defaults.Behavior)}
         contract = self.hello["agents"][0]["contract"]
         return await self.activate(type="start", contract=contract, input=input, **({"scope": 1} | step | more))
 
@@ -55,7 +57,7 @@ def play(agent: Agent[Any, Any], script: Callable[[ScriptedGateway], Awaitable[N
             try:
                 gateway = ScriptedGateway(reader, writer)
                 gateway.hello = await gateway.read()
-                gateway.send(type="welcome", protocol=1)
+                gateway.send(type="welcome", protocol=1, knownDefaults=_defaults.KNOWN)
                 await connecting
                 serving = asyncio.create_task(worker.run())
                 await script(gateway)

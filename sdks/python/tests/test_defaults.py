@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import json
+import logging
 import math
 import sqlite3
 import subprocess
@@ -15,6 +16,7 @@ from typing import Any
 import httpx
 import pytest
 from pydantic import BaseModel, Field
+from scripted_gateway import ScriptedGateway, play
 
 from coordination import Context, Contract, GatewayError, Model, agent
 from coordination._json import reading_schemas
@@ -76,7 +78,7 @@ def submit(api: str, **input: object) -> httpx.Response:
     [
         ("", "", "pay.v1~history", True),
         ("0.6", "", "pay.v1~defaults-0.6~history", False),
-        ("", "0.6", "pay.v1~defaults-0.6~history", False),
+        ("", "0.7", "pay.v1~defaults-0.7~history", False),
         ("0.5", "0.6", "pay.v1~history", False),
     ],
 )
@@ -95,13 +97,13 @@ def test_a_step_has_the_defaults_of_the_argument_or_else_of_the_setting_and_dev_
 
     with contextlib.closing(sqlite3.connect(tmp_path / ".coordination" / "dev.db")) as database:
         assert database.execute("SELECT definition FROM effect_journal WHERE seq = 1").fetchall() == [(definition,)]
-    assert ('`defaults` of `serve` to "0.6"' in errors.read_text()) == is_suggested
+    assert ('`defaults` of `serve` to "0.7"' in errors.read_text()) == is_suggested
 
 
 @pytest.mark.usefixtures("tool")
-@pytest.mark.parametrize(("defaults", "status"), [(None, "failed"), ("0.6", "rejected")])
+@pytest.mark.parametrize(("defaults", "status"), [("0.5", "failed"), ("0.7", "rejected")])
 def test_the_test_host_rejects_an_input_that_cannot_fit_as_a_host_with_its_defaults_does(
-    defaults: str | None, status: str
+    defaults: str, status: str
 ) -> None:
     with TestHost([echo], defaults=defaults) as host, pytest.raises(RunFailed) as failure:
         host.run_to_end(host.submit(Contract("echo.v1", RenamedNote, str), RenamedNote(body="Hi")))
@@ -110,10 +112,10 @@ def test_the_test_host_rejects_an_input_that_cannot_fit_as_a_host_with_its_defau
 
 
 def test_an_unknown_release_or_a_number_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
-    with pytest.raises(ValueError, match=r"defaults is 0\.6: it must be the string '0\.5' or '0\.6'"):
+    with pytest.raises(ValueError, match=r"defaults is 0\.6: it must be the string '0\.5', '0\.6' or '0\.7'"):
         TestHost([echo], defaults=0.6)  # type: ignore[arg-type]
-    monkeypatch.setenv("Coordination__Defaults", "0.7")
-    with pytest.raises(ValueError, match=r"Coordination__Defaults is '0\.7'"):
+    monkeypatch.setenv("Coordination__Defaults", "9.9")
+    with pytest.raises(ValueError, match=r"Coordination__Defaults is '9\.9'"):
         Worker([echo])
 
 
@@ -131,7 +133,31 @@ def test_a_gateway_that_would_ignore_them_is_refused() -> None:
 
     with asyncio.Runner(loop_factory=ActivationLoop) as runner, pytest.raises(GatewayError, match="does not know"):
         runner.run(connect())
-    assert (hellos[0]["defaults"], hellos[0]["knownDefaults"]) == ("0.6", ["0.5", "0.6"])
+    assert (hellos[0]["defaults"], hellos[0]["knownDefaults"]) == ("0.6", ["0.5", "0.6", "0.7"])
+
+
+@pytest.mark.parametrize(
+    ("start", "is_logged"),
+    [
+        ({"defaults": "0.7", "behaviors": ["omitsReplayedLogs"]}, False),
+        ({"defaults": "0.7", "behaviors": ["recordsErrors"]}, True),
+        ({"defaults": "0.6"}, False),
+        ({"defaults": "0.5"}, True),
+    ],
+)
+def test_a_step_has_the_behaviors_that_its_gateway_lists_or_those_of_a_released_gateway_s_defaults(
+    start: dict[str, object], is_logged: bool, caplog: pytest.LogCaptureFixture
+) -> None:
+    @agent("chatty.v1")
+    async def chatty(_: None, ctx: Context) -> None:
+        logging.getLogger("chatty").warning("Working.")
+
+    async def script(gateway: ScriptedGateway) -> None:
+        await gateway.start(isReplay=True, **start)
+
+    play(chatty, script)
+
+    assert ("Working." in caplog.messages) == is_logged
 
 
 class Line(Model):
@@ -158,7 +184,7 @@ async def shop(receipt: dict[str, Any], ctx: Context) -> Receipt:
 @pytest.mark.usefixtures("tool")
 def test_a_renamed_member_of_an_output_is_refused_only_under_the_new_defaults() -> None:
     renamed = {"id": "R1", "line": {"cents": 5}}
-    with TestHost([bank, shop], defaults="0.6") as host:
+    with TestHost([bank, shop], defaults="0.7") as host:
         with pytest.raises(RunFailed, match=r"Line has read 'amountCents' as the default.*'cents'") as failure:
             host.run_to_end(host.submit(shop, renamed))
         assert failure.value.reason == "CONTRACT_INVALID"
@@ -166,7 +192,7 @@ def test_a_renamed_member_of_an_output_is_refused_only_under_the_new_defaults() 
             assert host.run_to_end(host.submit(shop, {"id": "R1", "line": line})).line == Line(amount_cents=5)
         assert host.run_to_end(host.submit(shop, {"id": "R1"})).line is None
 
-    with TestHost([bank, shop]) as host:
+    with TestHost([bank, shop], defaults="0.5") as host:
         assert host.run_to_end(host.submit(shop, renamed)).line == Line()
 
 
@@ -190,7 +216,7 @@ async def seed(value: dict[str, Any], ctx: Context) -> None:
 
 
 @pytest.mark.usefixtures("tool")
-@pytest.mark.parametrize("defaults", ["0.5", "0.6"])
+@pytest.mark.parametrize("defaults", ["0.5", "0.6", "0.7"])
 def test_only_the_old_defaults_drop_undeclared_members_of_an_input_or_a_record(defaults: str) -> None:
     old = {"owner": "ann", "line": {"amountCents": 1, "tax": 2}, "notes": {"old": "x"}}
     new = {"line": {"amountCents": 5}, "notes": {"new": "y"}}
@@ -215,10 +241,10 @@ def test_an_edited_input_type_is_admitted_by_dev_or_else_after_the_printed_comma
 ) -> None:
     if is_strict_by_name:
         monkeypatch.setenv("Coordination__Runs__StrictSchemas", "true")
-    with running_dev(tool, tmp_path, PROGRAM, "0.6") as (_, api):
+    with running_dev(tool, tmp_path, PROGRAM, "0.7") as (_, api):
         assert submit(api, cents=5).is_success
 
-    with running_dev(tool, tmp_path, PROGRAM.replace("cents: int", "cents: int\n    note: str"), "0.6") as (_, api):
+    with running_dev(tool, tmp_path, PROGRAM.replace("cents: int", "cents: int\n    note: str"), "0.7") as (_, api):
         # The registry stores the new schema in the background, and the host caches it for two seconds.
         deadline = time.monotonic() + 30
         while "to accept" not in (

@@ -121,11 +121,13 @@ def test_a_call_that_a_kill_interrupts_is_in_doubt_and_not_repeated(
     program = int(dev.line("Paying").split()[1])
 
     os.kill(program if victim == "program" else dev.process.pid, signal.SIGKILL)
-    # The output ends only when both processes have exited.
-    dev.process.communicate(timeout=30)
-    assert dev.process.returncode == (1 if victim == "program" else -signal.SIGKILL)
+    # `dev` restarts a program that has crashed.
+    if victim == "dev":
+        # The output ends only when both processes have exited.
+        dev.process.communicate(timeout=30)
+        assert dev.process.returncode == -signal.SIGKILL
+        dev = start()
 
-    dev = start()
     resolve = dev.line("effects resolve").split()[1:-1]
     assert run(tmp_path, tool, *resolve, "happened", "--result", '"paid"').returncode == 0
     dev.line("Close the ticket?")

@@ -21,11 +21,11 @@ def test_an_effect_returns_what_the_gateway_delivers_and_starts_no_call_too_late
         return Receipt(paid_cents=1)
 
     @agent("a.v1")
-    async def paying(cents: int, ctx: Context) -> int:
-        return int((await ctx.effect("pay", "keyed", cents, pay, timeout=2)).paid_cents)
+    async def paying(bill: dict[str, int], ctx: Context) -> int:
+        return int((await ctx.effect("pay", "keyed", bill["cents"], pay, timeout=2)).paid_cents)
 
     async def script(gateway: ScriptedGateway) -> None:
-        [effect] = await gateway.start(5)
+        [effect] = await gateway.start({"cents": 5})
         assert (effect["tool"], effect["args"]) == ({"name": "pay", "class": "keyed", "timeoutMs": 2000}, {"value": 5})
         assert (await gateway.call(1, notAfter=1))[0]["error"]["kind"] == "notStarted"
         assert (await gateway.call(1, scope=3))[0]["value"] == {"paidCents": 1}

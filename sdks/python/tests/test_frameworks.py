@@ -62,7 +62,7 @@ def clerk(**options: Any) -> Any:
 def test_it_serves_every_run_and_the_model_gets_each_result_or_error_as_the_function_gave_it() -> None:
     served = clerk()
     script = [ToolCall("look_up", {"order": "a1"}), ToolCall("look_up", {}), ToolCall("look_up", {"order": "A1"})]
-    with TestHost([served], defaults="0.6", models={"local": [*script, "Found."] * 2}) as host:
+    with TestHost([served], defaults="0.7", models={"local": [*script, "Found."] * 2}) as host:
         for _ in range(2):
             run = host.submit(served, Job())
 
@@ -77,7 +77,7 @@ def test_a_tool_that_is_not_wrapped_stops_the_step_before_a_replay_runs_it_again
     MAILS.clear()
     models = {"local": [ToolCall("send_mail", {"text": "Hi"}), "Sent."]}
     with (
-        TestHost([served], defaults="0.6", models=models, replay=False) as host,  # type: ignore[arg-type]
+        TestHost([served], defaults="0.7", models=models, replay=False) as host,  # type: ignore[arg-type]
         pytest.raises(RunFailed, match="'send_mail' has run outside the journal"),
     ):
         host.run_to_end(host.submit(served, Job()))
@@ -97,7 +97,7 @@ def test_an_unwrapped_transfer_of_money_is_not_mistaken_for_a_handoff() -> None:
 
     models = {"local": [ToolCall("transfer_to_teller", {}), ToolCall("transfer_to_iban", {"text": "5"}), "Done."]}
     with (
-        TestHost([bank], defaults="0.6", models=models, replay=False) as host,  # type: ignore[arg-type]
+        TestHost([bank], defaults="0.7", models=models, replay=False) as host,  # type: ignore[arg-type]
         pytest.raises(RunFailed, match="'transfer_to_iban' has run outside the journal"),
     ):
         host.run_to_end(host.submit(bank, Job()))
@@ -113,13 +113,13 @@ def test_a_handoff_with_a_name_of_its_own_is_no_unrecorded_work() -> None:
         await ctx.sleep(3600)
         return str(result.final_output)
 
-    with TestHost([bank], defaults="0.6", models={"local": [ToolCall("escalate", {}), "Done."]}) as host:
+    with TestHost([bank], defaults="0.7", models={"local": [ToolCall("escalate", {}), "Done."]}) as host:
         assert host.run_to_end(host.submit(bank, Job())) == "Done."
 
 
 def test_a_tool_can_be_declared_harmless() -> None:
     served = clerk(tools={"send_mail": "pure"})
-    with TestHost([served], defaults="0.6", models={"local": [ToolCall("send_mail", {"text": "Hi"}), "Sent."]}) as host:
+    with TestHost([served], defaults="0.7", models={"local": [ToolCall("send_mail", {"text": "Hi"}), "Sent."]}) as host:
         assert host.run_to_end(host.submit(served, Job())) == "Sent."
 
 
@@ -129,7 +129,7 @@ def test_an_agent_that_repeats_a_tool_itself_must_say_what_it_means() -> None:
         for _ in range(2):
             await ctx.tool(send_mail)("Hi")
 
-    with TestHost([mailer], defaults="0.6") as host, pytest.raises(RunFailed, match="key=month"):
+    with TestHost([mailer], defaults="0.7") as host, pytest.raises(RunFailed, match="key=month"):
         host.run_to_end(host.submit(mailer, Job()))
 
 
@@ -139,4 +139,4 @@ def test_an_input_that_no_run_can_have_is_refused_at_the_start() -> None:
         return name
 
     with pytest.raises(TypeError, match="every run's input is an object"):
-        coordination.serve([greet], defaults="0.6")
+        coordination.serve([greet], defaults="0.7")

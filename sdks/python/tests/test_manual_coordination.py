@@ -333,7 +333,7 @@ def host(tmp_path_factory: pytest.TempPathFactory) -> Iterator[TestHost]:
     agents += [bookkeeper, fees, opener, settle, reader, payer, books, chat, notes]
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("COORDINATION_BIN", COMMAND)
-        with TestHost(agents, defaults="0.6", consensus=path, models={"main": ["Hello.", "Ann."]}) as host:
+        with TestHost(agents, defaults="0.7", consensus=path, models={"main": ["Hello.", "Ann."]}) as host:
             yield host
 
 
@@ -563,4 +563,4 @@ def test_a_later_turn_gives_an_interrupted_message_its_text(url: str) -> None:
 
 
 if __name__ == "__main__":
-    serve([report, settle, reader, payer, books, echo, notes, fees], defaults="0.6")
+    serve([report, settle, reader, payer, books, echo, notes, fees], defaults="0.7")

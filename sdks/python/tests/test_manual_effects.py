@@ -262,7 +262,7 @@ def host() -> Iterator[TestHost]:
     callees: list[Agent[Any, Any]] = [reader, checker, flights, trains, ledger, payments, writer, payer]
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("COORDINATION_BIN", os.environ.get("COORDINATION_BIN") or str(built))
-        with TestHost([excerpt, refund, settlement, booker, *callees], defaults="0.6") as started:
+        with TestHost([excerpt, refund, settlement, booker, *callees], defaults="0.7") as started:
             yield started
 
 

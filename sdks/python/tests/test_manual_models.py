@@ -239,7 +239,7 @@ def host(tmp_path_factory: pytest.TempPathFactory) -> Iterator[TestHost]:
         patch.setattr(Context, "model", lambda ctx, _: model(ctx, ctx.agent_type))
         with TestHost(
             [reader, talker, repeater, daily, summary, thrifty, fixer, assistant, mailer],
-            defaults="0.6",
+            defaults="0.7",
             models=SCRIPTS,
             mcp=folder / "mcp.lock.json",
         ) as started:
@@ -352,7 +352,7 @@ async def writer(note: dict, ctx: Context) -> None:
 
 all_agents = [support, auditor, check, refund, writer]
 backends = [Backend("openai", tokens_per_minute=800_000), Backend("bank", max_concurrency=2)]
-serve(all_agents, defaults="0.6", backends=backends)
+serve(all_agents, defaults="0.7", backends=backends)
 """
 
 support = Contract("support.v1", Complaint, str)

@@ -99,7 +99,7 @@ def fresh_bank() -> None:
 
 @pytest.fixture(scope="module")
 def host() -> Iterator[TestHost]:
-    with TestHost(agents, defaults="0.6") as host:
+    with TestHost(agents, defaults="0.7") as host:
         yield host
 
 
@@ -144,7 +144,7 @@ def test_a_claim_that_nobody_approves_gets_a_reminder_and_is_denied_after_ten_da
 
 
 def test_a_scripted_model_replies_and_keeps_its_requests() -> None:
-    with TestHost([reply], defaults="0.6", models={"local": ["We are sorry."]}) as host:
+    with TestHost([reply], defaults="0.7", models={"local": ["We are sorry."]}) as host:
         assert host.run_to_end(host.submit(reply, Ticket(text="It broke."))) == "We are sorry."
         assert host.model_requests("local")[0]["messages"] == [{"role": "user", "content": "It broke."}]
 
@@ -156,7 +156,7 @@ def test_fake_voters_decide_a_vote() -> None:
         return Vote("pay")
 
     voters = [voter(name)(always_pay) for name in ["budget", "fraud", "safety"]]
-    with TestHost([review, *voters], defaults="0.6", consensus=policies) as host:
+    with TestHost([review, *voters], defaults="0.7", consensus=policies) as host:
         assert host.run_to_end(host.submit(review, Order(cents=900)))
 
 

@@ -107,7 +107,7 @@ def no_calls() -> None:
 
 
 def test_a_crash_at_a_chosen_call_repeats_that_call_with_its_key() -> None:
-    with TestHost([trip, flights, bank], defaults="0.6") as host:
+    with TestHost([trip, flights, bank], defaults="0.7") as host:
         host.crash_at("room", "before")
         host.crash_at("undo-seat")
 
@@ -127,7 +127,7 @@ def test_a_crash_after_a_function_that_raises_loses_that_failure() -> None:
     async def card(order: Trip, ctx: Context) -> None:
         await ctx.effect("card", "keyed", order, decline)
 
-    with TestHost([card], defaults="0.6") as host:
+    with TestHost([card], defaults="0.7") as host:
         host.crash_at("card")
         run = host.submit(card, Trip(city="Oslo"))
 
@@ -140,7 +140,7 @@ def test_a_crash_after_a_function_that_raises_loses_that_failure() -> None:
 
 
 def test_a_crash_that_no_call_reaches_fails_the_test() -> None:
-    with pytest.raises(TestHostError, match="rooom"), TestHost([flights], defaults="0.6") as host:
+    with pytest.raises(TestHostError, match="rooom"), TestHost([flights], defaults="0.7") as host:
         host.crash_at("rooom")
         host.run_to_end(host.submit(flights, Trip(city="Oslo")))
 
@@ -153,7 +153,7 @@ def test_a_quorum_approves_a_payment_to_a_contract_with_a_name_of_its_own(tmp_pa
         json.dumps({"voters": [{"name": name} for name in names], "policies": [{"name": "claims", "voters": names}]})
     )
 
-    with TestHost([claims, payer, *voters], defaults="0.6", consensus=policies) as host:
+    with TestHost([claims, payer, *voters], defaults="0.7", consensus=policies) as host:
         assert host.run_to_end(host.submit(claims, Claim(cents=4_900))) == 4_900
         assert host.run_to_end(host.submit(claims, Claim(cents=90_000))) == 0
         with pytest.raises(RunFailed, match="ADMISSION_DENIED"):
@@ -173,7 +173,7 @@ def test_a_test_answers_a_ballot_whose_voters_have_failed_and_sees_why(tmp_path:
         json.dumps({"voters": [{"name": name} for name in names], "policies": [{"name": "claims", "voters": names}]})
     )
 
-    with TestHost([claims, payer, *voters], defaults="0.6", consensus=policies) as host:
+    with TestHost([claims, payer, *voters], defaults="0.7", consensus=policies) as host:
         run = host.submit(claims, Claim(cents=4_900))
         host.answer(run, "review", "deny")
 
@@ -188,7 +188,7 @@ def test_a_test_sets_limits_and_reads_shown_values_and_warnings() -> None:
         await ctx.child("flight", flights, order, locks=["account/{/account}"], budget=Budget(usd=1))
         await ctx.sleep(timedelta(days=2))
 
-    with TestHost([sleeper, flights], defaults="0.6") as host:
+    with TestHost([sleeper, flights], defaults="0.7") as host:
         run = host.submit(sleeper, Trip(city="Oslo"), budget=Budget(usd=3), deadline=timedelta(days=1))
 
         assert (host.shown(run, "left", float), host.shown(run, "other", float)) == (3, None)

@@ -32,9 +32,13 @@ async def pay(ctx: Context) -> None:
     await ctx.effect("pay", "keyed", None, lambda key: refund(1))
 
 
+class Case(BaseModel):
+    name: str
+
+
 @agent("careless.v1")
-async def careless(case: str, ctx: Context) -> Any:
-    match case:
+async def careless(case: Case, ctx: Context) -> Any:
+    match case.name:
         case "task":
             asyncio.create_task(pay(ctx))  # noqa: RUF006
         case "loser":
@@ -66,7 +70,7 @@ async def careless(case: str, ctx: Context) -> Any:
 )
 def test_a_mistake_fails_the_step_with_its_cause(case: str, cause: str) -> None:
     async def script(gateway: ScriptedGateway) -> None:
-        error = (await gateway.start(case))[-1]["error"]
+        error = (await gateway.start({"name": case}))[-1]["error"]
         assert error["kind"] == "permanent"
         assert cause in error["message"]
 
@@ -75,7 +79,7 @@ def test_a_mistake_fails_the_step_with_its_cause(case: str, cause: str) -> None:
 
 def test_a_step_may_leave_the_loser_of_a_race_behind() -> None:
     async def script(gateway: ScriptedGateway) -> None:
-        await gateway.start("loser")
+        await gateway.start({"name": "loser"})
         assert (await gateway.deliver(1))[-1]["value"] == "ok"
 
     play(careless, script)

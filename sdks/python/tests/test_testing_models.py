@@ -91,5 +91,5 @@ def test_a_script_has_embeddings_counts_and_errors() -> None:
             return f"{vectors.data[0].embedding} {count.input_tokens} {error.code}"
 
     replies: list[Reply] = [Embeddings([[0.5, 2]]), TokenCount(12), ProviderError(503), ProviderError(400, "too_long")]
-    with TestHost([searcher], defaults="0.6", models={"main": replies}) as host:
+    with TestHost([searcher], defaults="0.7", models={"main": replies}) as host:
         assert host.run_to_end(host.submit(searcher, {})) == "[0.5, 2.0] 12 too_long"

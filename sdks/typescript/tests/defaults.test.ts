@@ -8,6 +8,7 @@ import { z } from 'zod'
 import { agent } from '../src/index.ts'
 import { TestHost } from '../src/testing.ts'
 import { Worker } from '../src/worker.ts'
+import { gatewayFor } from './scripted-gateway.ts'
 
 const echo = agent('echo.v1', { input: z.strictObject({ text: z.string() }) }, note => note.text)
 
@@ -38,7 +39,7 @@ test.each([
   const { hello, connected } = await greet(option, { knownDefaults: ['0.5', '0.6'] })
 
   await connected
-  expect([hello.defaults, hello.knownDefaults]).toEqual([expected, ['0.5', '0.6']])
+  expect([hello.defaults, hello.knownDefaults]).toEqual([expected, ['0.5', '0.6', '0.7']])
 })
 
 test('a gateway that would ignore the defaults is refused', async () => {
@@ -47,13 +48,27 @@ test('a gateway that would ignore the defaults is refused', async () => {
   await expect(connected).rejects.toThrow('The gateway does not know the defaults 0.6.')
 })
 
+test.each([
+  [{ defaults: '0.7', behaviors: ['keepsValueTypes'] }, true],
+  [{ defaults: '0.7', behaviors: ['recordsErrors'] }, false],
+  [{ defaults: '0.6' }, true],
+  [{ defaults: '0.5' }, false],
+])("a step has the behaviors that its gateway lists, or those of a released gateway's defaults: %j", async (start, keepsTypes) => {
+  const gateway = await gatewayFor(ctx => ctx.read('ids', {}, () => new Set([7])))
+  await gateway.start(start)
+
+  const [returned] = await gateway.call()
+
+  expect('error' in returned!).toBe(!keepsTypes)
+})
+
 test('an unknown release or a number is refused', async () => {
-  await expect(TestHost.start([echo], { defaults: '0.7' })).rejects.toThrow('it must be the string "0.5" or "0.6"')
+  await expect(TestHost.start([echo], { defaults: '9.9' })).rejects.toThrow('it must be the string "0.5", "0.6" or "0.7"')
   await expect(TestHost.start([echo], { defaults: 0.6 as never })).rejects.toThrow('defaults is 0.6: it must be the string')
 })
 
 test('the test host rejects an input that cannot fit, as a host with its defaults does', { timeout: 60_000 }, async () => {
-  await using host = await TestHost.start([echo], { defaults: '0.6' })
+  await using host = await TestHost.start([echo], { defaults: '0.7' })
 
   const run = await host.submit(echo, { body: 'Hi' } as never)
 
@@ -64,7 +79,7 @@ test('a renamed member of an output is refused, and an added one is not', { time
   const Receipt = z.object({ lines: z.array(z.object({ cents: z.int().optional() })) })
   const bank = agent('bank.v1', {}, receipt => receipt)
   const shop = agent('shop.v1', {}, (receipt, ctx) => ctx.child('pay', 'bank.v1', receipt, { returns: Receipt }))
-  await using host = await TestHost.start([bank, shop], { defaults: '0.6' })
+  await using host = await TestHost.start([bank, shop], { defaults: '0.7' })
 
   const renamed = await host.submit(shop, { lines: [{ amount: 5 }] })
   const extended = await host.submit(shop, { lines: [{ cents: 5, note: 'added' }] })
@@ -73,7 +88,7 @@ test('a renamed member of an output is refused, and an added one is not', { time
   expect(await host.runToEnd(extended)).toEqual({ lines: [{ cents: 5 }] })
 })
 
-test.each(['0.5', '0.6'])(
+test.each(['0.5', '0.6', '0.7'])(
   'only the old defaults drop undeclared members of an input or a record: %s',
   { timeout: 60_000 },
   async defaults => {

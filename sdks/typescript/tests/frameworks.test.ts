@@ -39,7 +39,7 @@ const mailing = [{ tool: 'sendMail', arguments: { text: 'Hi' } }, 'Sent.']
 test("it serves every run, and the model reads the text of a tool's error", async () => {
   const served = clerk()
   const script = [...[{ order: 'a1' }, {}, { order: 'A1' }].map(given => ({ tool: 'lookUp', arguments: given })), 'Found.']
-  await using host = await TestHost.start([served], { defaults: '0.6', models: { local: [...script, ...script] } })
+  await using host = await TestHost.start([served], { defaults: '0.7', models: { local: [...script, ...script] } })
 
   for (let runs = 0; runs < 2; runs++) {
     const run = await host.submit(served, {})
@@ -51,7 +51,7 @@ test("it serves every run, and the model reads the text of a tool's error", asyn
 
 test('a tool that is not wrapped stops the step before a replay runs it again', async () => {
   const served = clerk()
-  await using host = await TestHost.start([served], { defaults: '0.6', models: { local: mailing }, replay: false })
+  await using host = await TestHost.start([served], { defaults: '0.7', models: { local: mailing }, replay: false })
 
   await expect(host.runToEnd(await host.submit(served, {}))).rejects.toThrow("'sendMail' has run outside the journal")
   expect(mails).toEqual(['Hi'])
@@ -59,7 +59,7 @@ test('a tool that is not wrapped stops the step before a replay runs it again', 
 
 test('a tool can be declared harmless', async () => {
   const served = clerk({ tools: { sendMail: 'pure' } })
-  await using host = await TestHost.start([served], { defaults: '0.6', models: { local: mailing } })
+  await using host = await TestHost.start([served], { defaults: '0.7', models: { local: mailing } })
 
   expect(await host.runToEnd(await host.submit(served, {}))).toBe('Sent.')
 })
@@ -69,7 +69,7 @@ test('a run that has returned does not wait for a read that has lost a race', as
     const slow = ctx.read('slow', {}, ({ signal }) => once(signal, 'abort').then(() => signal.throwIfAborted()))
     return Promise.race([slow, ctx.read('quick', {}, () => 'quick')])
   })
-  await using host = await TestHost.start([racer], { defaults: '0.6' })
+  await using host = await TestHost.start([racer], { defaults: '0.7' })
 
   expect(await host.runToEnd(await host.submit(racer, {}))).toBe('quick')
 })

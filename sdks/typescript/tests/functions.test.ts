@@ -47,7 +47,7 @@ test('it is not requested after a rejection that nothing handles, under the new 
     await ctx.effect('pay', 'irreversible', {}, tenant)
   })
 
-  expect(await gateway.start({ defaults: '0.6' })).toMatchObject([{ error: { message: expect.stringContaining('The check has failed.') } }])
+  expect(await gateway.start()).toMatchObject([{ error: { message: expect.stringContaining('The check has failed.') } }])
 })
 
 test('its result counts if it returns after one of its timers has thrown', async () => {
@@ -58,7 +58,7 @@ test('its result counts if it returns after one of its timers has thrown', async
       return 'paid'
     }),
   )
-  await gateway.start({ defaults: '0.6' })
+  await gateway.start()
 
   const requests = await gateway.call()
 

@@ -168,4 +168,4 @@ export const report = agent('report.v1', { input: Line }, async (query, ctx) => 
 
 const echo = agent(chat.contract, {}, line => line)
 
-if (import.meta.main) await serve([report, settle, reader, payer, books, echo, notes, fees], { defaults: '0.6' })
+if (import.meta.main) await serve([report, settle, reader, payer, books, echo, notes, fees], { defaults: '0.7' })

@@ -37,7 +37,7 @@ async function startHost() {
   await writeFile(consensus, JSON.stringify(CONSENSUS))
   const agents = [approver, clerk, desk, claims, cashier, ...voters, listener, sender, mover, bookkeeper, fees, opener]
   const models = { main: ['Hello.', 'Ann.'] }
-  host = await TestHost.start([...agents, settle, reader, payer, books, chat, notes], { defaults: '0.6', consensus, models })
+  host = await TestHost.start([...agents, settle, reader, payer, books, chat, notes], { defaults: '0.7', consensus, models })
 }
 
 async function startDev() {

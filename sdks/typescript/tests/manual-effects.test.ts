@@ -118,7 +118,7 @@ const excerpt = agent('excerpt.v1', { input: z.object({ index: z.int() }) }, ({ 
 let host: TestHost
 beforeAll(async () => {
   const callees = [reader, checker, flights, trains, ledger, payments, writer, payer]
-  host = await TestHost.start([excerpt, refund, settlement, booker, converter, ...callees], { defaults: '0.6' })
+  host = await TestHost.start([excerpt, refund, settlement, booker, converter, ...callees], { defaults: '0.7' })
 })
 afterAll(() => host.stop())
 

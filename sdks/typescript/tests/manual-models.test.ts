@@ -162,7 +162,7 @@ describe('on the test host', () => {
     })
     const repeated = [charging(7, 500), charging(7, 500), charging(8, 500), charging(7, 700), ...['open', 'closed', 'open'].map(marking)]
     host = await TestHost.start([reader, talker, repeater, daily, summary, thrifty, fixer, assistant, mailer], {
-      defaults: '0.6',
+      defaults: '0.7',
       mcp: join(cwd, 'mcp.lock.json'),
       models: {
         reader: ['{"cents": "many"}', '{"cents": 900}', 'Sure!', 'Sure!'],
@@ -258,7 +258,7 @@ const allAgents = [
 ]
 
 const backends = [{ name: 'openai', tokensPerMinute: 800_000 }, { name: 'bank', maxConcurrency: 2 }]
-await serve(allAgents, { defaults: '0.6', backends })`
+await serve(allAgents, { defaults: '0.7', backends })`
 
 const support = { name: 'support.v1', input: z.object({ order: z.string(), text: z.string() }), output: z.string() }
 const auditor = { name: 'auditor.v1', input: Audit, output: z.number() }

@@ -58,7 +58,7 @@ const review = agent('review.v1', { input: Order }, async (order, ctx) => {
 const agents = [refund, claims, shop]
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 })
-const host = await TestHost.start(agents, { defaults: '0.6' })
+const host = await TestHost.start(agents, { defaults: '0.7' })
 afterAll(() => host.stop())
 
 test('a small refund is paid at once', async () => {
@@ -100,7 +100,7 @@ test('a claim that nobody approves gets a reminder and is denied after ten days'
 })
 
 test('a scripted model replies and keeps its requests', async () => {
-  await using host = await TestHost.start([reply], { defaults: '0.6', models: { local: ['We are sorry.'] } })
+  await using host = await TestHost.start([reply], { defaults: '0.7', models: { local: ['We are sorry.'] } })
   expect(await host.runToEnd(await host.submit(reply, { text: 'It broke.' }))).toBe('We are sorry.')
   expect(await host.modelRequests('local')).toMatchObject([{ messages: [{ role: 'user', content: 'It broke.' }] }])
 })
@@ -109,7 +109,7 @@ test('fake voters decide a vote', async () => {
   const policies = join(import.meta.dirname, '../../../samples/Trip/consensus.json')
 
   const voters = ['budget', 'fraud', 'safety'].map(name => voter(name, {}, () => ({ choice: 'pay' })))
-  await using host = await TestHost.start([review, ...voters], { defaults: '0.6', consensus: policies })
+  await using host = await TestHost.start([review, ...voters], { defaults: '0.7', consensus: policies })
   expect(await host.runToEnd(await host.submit(review, { cents: 900 }))).toBe(true)
 })
 

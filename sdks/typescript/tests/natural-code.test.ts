@@ -58,10 +58,18 @@ test('a question replaces one that has lost a race', async () => {
 })
 
 test.each([
-  ['stream', /NON_RETRYABLE, The gateway has no model backend 'absent'/],
-  ['map', /host\.advance[^]*outcome is unknown \(.*of the type Map/],
-  ['undeclared', /Call ctx\.missing\(/],
+  ['stream', /NON_RETRYABLE: The gateway has no model backend 'absent'/],
+  ['map', /of the type Map[^]*These acts stand/],
   ['number', /The input of the child run 'part' must be an object[^(]*$/m],
 ])('the failure of %s names its cause', async (name, cause) => {
   await expect(outputOf(name)).rejects.toThrow(cause)
+})
+
+test.each([
+  ['map', /host\.advance[^]*outcome is unknown \(.*of the type Map/],
+  ['undeclared', /Call ctx\.missing\(/],
+])('under the defaults 0.5, the failure of %s names its cause', { timeout: 60_000 }, async (name, cause) => {
+  await using older = await TestHost.start([natural], { defaults: '0.5' })
+
+  await expect(older.runToEnd(await older.submit(natural, { name }))).rejects.toThrow(cause)
 })

@@ -9,4 +9,4 @@ export const shop = agent('shop.v1', { input: Order, output: z.boolean() }, asyn
   return approved
 })
 
-if (import.meta.main) await serve([shop], { defaults: '0.6' })
+if (import.meta.main) await serve([shop], { defaults: '0.7' })

@@ -52,7 +52,7 @@ const claims = agent('claims.v1', { input: Claim }, async (claim, ctx) => {
 })
 
 test('a crash at a chosen call repeats that call with its key', async () => {
-  await using host = await TestHost.start([trip, flights, bank], { defaults: '0.6' })
+  await using host = await TestHost.start([trip, flights, bank], { defaults: '0.7' })
   await host.crashAt('room', 'before')
   await host.crashAt('undo-seat')
 
@@ -68,7 +68,7 @@ test('a quorum approves a payment to a contract with a name of its own', async (
   const [consensus, names] = [join(folder, 'consensus.json'), ['fraud', 'second', 'third']]
   await writeFile(consensus, JSON.stringify({ voters: names.map(name => ({ name })), policies: [{ name: 'claims', voters: names }] }))
   const others = [voter('second', {}, () => ({ choice: 'pay' })), voter('third', {}, () => ({ choice: 'deny' }))]
-  await using host = await TestHost.start([claims, payer, fraud, ...others], { defaults: '0.6', consensus })
+  await using host = await TestHost.start([claims, payer, fraud, ...others], { defaults: '0.7', consensus })
   const decision = { policy: 'claims', question: 'Pay?', allow: 'pay', others: ['deny'] }
 
   expect(await host.runToEnd(await host.submit(claims, { cents: 4_900 }))).toBe(4_900)
@@ -85,7 +85,7 @@ test('a test answers a ballot that awaits people', async () => {
   const [consensus, names] = [join(folder, 'consensus.json'), ['first', 'second', 'third']]
   await writeFile(consensus, JSON.stringify({ voters: names.map(name => ({ name })), policies: [{ name: 'claims', voters: names }] }))
   const voters = names.map(name => voter(name, {}, () => ({ choice: 'Pay' })))
-  await using host = await TestHost.start([claims, payer, ...voters], { defaults: '0.6', consensus })
+  await using host = await TestHost.start([claims, payer, ...voters], { defaults: '0.7', consensus })
   const run = await host.submit(claims, { cents: 4_900 })
 
   await host.answer(run, 'review', 'pay')
@@ -100,7 +100,7 @@ test('a test sets limits, and reads shown values and warnings', async () => {
     await ctx.child('flight', flights, order, { locks: ['account/{/account}'], budget: { usd: 1 } })
     await ctx.sleep(2 * DAY_MS)
   })
-  await using host = await TestHost.start([sleeper, flights], { defaults: '0.6' })
+  await using host = await TestHost.start([sleeper, flights], { defaults: '0.7' })
 
   const run = await host.submit(sleeper, { city: 'Oslo' }, { budget: { usd: 3 }, deadlineMs: DAY_MS })
 

@@ -6,6 +6,7 @@ import { createServer, type AddressInfo, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { onTestFinished } from 'vitest'
 import { z } from 'zod'
+import { BEHAVIORS, KNOWN_DEFAULTS } from '../src/defaults.ts'
 import { agent, type AnyAgent, type Context } from '../src/index.ts'
 import { Worker } from '../src/worker.ts'
 
@@ -17,6 +18,7 @@ const PROTOCOL = z.fromJSONSchema(
 )
 
 const START = { type: 'start', contract: 'test.v1', method: 'execute', runId: 'r', rootRunId: 'r', stepId: 's', attempt: 1, tenant: 't' }
+const NEWEST = { defaults: KNOWN_DEFAULTS.at(-1), behaviors: BEHAVIORS }
 
 export async function gatewayFor(code: AnyAgent | ((ctx: Context) => unknown)) {
   const server = createServer().listen(0, '127.0.0.1')
@@ -44,13 +46,13 @@ export async function gatewayFor(code: AnyAgent | ((ctx: Context) => unknown)) {
   }
 
   const hello = await read()
-  send({ type: 'welcome' })
+  send({ type: 'welcome', knownDefaults: KNOWN_DEFAULTS })
   await connected
   return {
     hello,
     read,
     send,
-    start: (members: Json = {}) => activate({ ...START, scope: 1, input: {}, ...members }),
+    start: (members: Json = {}) => activate({ ...START, ...('defaults' in members ? {} : NEWEST), scope: 1, input: {}, ...members }),
     deliver: (request: number, members: Json = {}) => activate({ type: 'deliver', scope: 1, request, ...members }),
     call: (members: Json = {}) => activate({ type: 'call', scope: 2, of: 1, request: 1, function: 'call', key: 'k', ...members }),
   }

@@ -109,7 +109,7 @@ test('a script has embeddings, counts and errors', async () => {
     return [data[0]!.embedding, count.input_tokens, code]
   })
   const main = [{ embeddings: [[0.5, 2]] }, { tokens: 12 }, { status: 503 }, { status: 400, code: 'too_long' }]
-  await using host = await TestHost.start([searcher], { defaults: '0.6', models: { main } })
+  await using host = await TestHost.start([searcher], { defaults: '0.7', models: { main } })
 
   expect(await host.runToEnd(await host.submit(searcher, {}))).toEqual([[0.5, 2], 12, 'too_long'])
 })

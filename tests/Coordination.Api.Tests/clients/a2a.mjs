@@ -32,5 +32,5 @@ await follow(client.sendMessageStream(message({ taskId: id, parts: [{ data: { qu
 const task = await client.getTask({ id });
 seen.push(`${TaskState[task.status.state]}: ${textOf(task.artifacts[0])}`);
 await client.cancelTask({ id }).catch((error) => seen.push(error.reason));
-await follow(client.resubscribeTask({ id })).catch((error) => seen.push(error.cause.reason));
+await follow(client.resubscribeTask({ id })).catch((error) => seen.push(error.reason));
 console.log(JSON.stringify(seen));

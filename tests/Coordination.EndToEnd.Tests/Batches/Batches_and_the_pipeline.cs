@@ -20,7 +20,10 @@ public sealed class Batches_and_the_pipeline
     public async Task Write_the_same_rows_and_messages_for_the_same_history()
     {
         await using var batched = await StartAsync(_ => { });
-        await using var piped = await StartAsync(services => services.AddSingleton<IReceiveObserver, Observer>());
+        await using var piped = await StartAsync(
+            _ => { },
+            engine: engine => engine.ConfigureBus(bus => bus.AddReceiveObserver<Observer>())
+        );
         await Task.WhenAll(PathTrial.RecordMessagesAsync(batched), PathTrial.RecordMessagesAsync(piped));
 
         foreach (var seed in Enumerable.Range(TestSeed.First(1), TestSize.Of(2, 40)))
@@ -74,7 +77,8 @@ public sealed class Batches_and_the_pipeline
     [Fact]
     public async Task An_observer_that_is_connected_later_sees_every_message_from_then_on()
     {
-        await using var fleet = await StartAsync(_ => { });
+        // Without isolation, the application can reach the bus.
+        await using var fleet = await StartAsync(_ => { }, "0.5");
         await fleet.EndsAsync([await fleet.SubmitAsync(Courier.Chain(3))]);
         var observer = new Observer();
 
@@ -84,7 +88,7 @@ public sealed class Batches_and_the_pipeline
         observer.Contracts.Count(contract => contract.StartsWith("step.completed", StringComparison.Ordinal)).ShouldBe(3);
     }
 
-    [Theory, InlineData("0.5", false), InlineData("0.6", true)]
+    [Theory, InlineData("0.5", false), InlineData(TestDefaults.Newest, true)]
     public async Task Exported_telemetry_leaves_the_batches_on_under_the_new_defaults(string defaults, bool hasBatches)
     {
         var spans = new ConcurrentBag<Activity>();
@@ -136,9 +140,13 @@ public sealed class Batches_and_the_pipeline
         counts.Max().ShouldBeLessThanOrEqualTo(2);
     }
 
-    private static async Task<Fleet> StartAsync(Action<IServiceCollection> each, string? defaults = null)
+    private static async Task<Fleet> StartAsync(
+        Action<IServiceCollection> each,
+        string? defaults = null,
+        Action<CoordinationBuilder>? engine = null
+    )
     {
-        var fleet = await Fleet.StartAsync(Token, runs => runs.QueueAllowance = Fleet.Soon, each, defaults);
+        var fleet = await Fleet.StartAsync(Token, runs => runs.QueueAllowance = Fleet.Soon, each, defaults, engine);
         await fleet.WorkAsync(services => services.AddAgent<Courier>(Courier.Type, agent => agent.Concurrency = 128), Courier.Type);
         return fleet;
     }

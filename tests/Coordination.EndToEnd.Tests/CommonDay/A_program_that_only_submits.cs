@@ -26,8 +26,8 @@ public sealed class A_program_that_only_submits
 
         var wrong = await runs.SubmitAsync(Plan.Named("bill").Step("pay", "payer", new { Nme = "1" }), cancellationToken: ct);
         var failed = await runs.WaitAsync(wrong, Fleet.Soon, ct);
-        (failed.Status, failed.FailedStep).ShouldBe(("failed", "pay"));
-        failed.Detail.ShouldNotBeNull().ShouldContain("nme");
+        failed.Status.ShouldBe("rejected");
+        $"{failed.Problems}".ShouldContain("nme");
     }
 
     [Fact]

@@ -24,6 +24,8 @@ internal sealed class Fleet : IAsyncDisposable
 
     private string? Defaults { get; init; }
 
+    private Action<CoordinationBuilder>? Engine { get; init; }
+
     public Uri Broker => broker;
 
     public string Database => database;
@@ -40,12 +42,13 @@ internal sealed class Fleet : IAsyncDisposable
     public IReadOnlyList<T> All<T>()
         where T : notnull => [.. workers.Prepend(host).Select(process => process.Services.GetRequiredService<T>())];
 
-    /// <summary>Starts the host. <paramref name="each"/> configures it, and every worker.</summary>
+    /// <summary>Starts the host. <paramref name="each"/> and <paramref name="engine"/> configure it, and every worker.</summary>
     public static async Task<Fleet> StartAsync(
         CancellationToken ct,
         Action<RunsOptions>? runs = null,
         Action<IServiceCollection>? each = null,
-        string? defaults = null
+        string? defaults = null,
+        Action<CoordinationBuilder>? engine = null
     )
     {
         var amqp = await (await TestServers.Rabbit(ct)).NewVirtualHostAsync(ct);
@@ -59,23 +62,26 @@ internal sealed class Fleet : IAsyncDisposable
                 builder.Services.AddRunClient();
                 each?.Invoke(builder.Services);
             },
-            backbone =>
-                backbone.AddRuns(options =>
-                {
-                    options.QueueAllowance = TimeSpan.FromMilliseconds(200);
-                    runs?.Invoke(options);
-                }),
+            engine
+                + (
+                    backbone =>
+                        backbone.AddRuns(options =>
+                        {
+                            options.QueueAllowance = TimeSpan.FromMilliseconds(200);
+                            runs?.Invoke(options);
+                        })
+                ),
             defaults
         );
         await runsHost.Services.MigrateFromTemplateAsync(ct);
         await runsHost.StartAsync(ct);
-        return new Fleet(amqp, store, runsHost, each) { Defaults = defaults };
+        return new Fleet(amqp, store, runsHost, each) { Defaults = defaults, Engine = engine };
     }
 
     /// <summary>Starts a process with agents; returns when the fleet knows them.</summary>
     public async Task<IHost> WorkAsync(Action<IServiceCollection> agents, params string[] types)
     {
-        var worker = Build(broker, database, builder => (agents + each)(builder.Services), _ => { }, Defaults);
+        var worker = Build(broker, database, builder => (agents + each)(builder.Services), Engine ?? (_ => { }), Defaults);
         workers.Add(worker);
         await worker.StartAsync();
         await Eventually.Until(

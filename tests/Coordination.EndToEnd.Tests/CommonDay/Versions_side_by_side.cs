@@ -1,4 +1,5 @@
 using Coordination.Contracts;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -47,7 +48,11 @@ public sealed class Versions_side_by_side
         await worker.StopAsync(ct);
 
         await fleet.WorkAsync(Payer.With(current, agent => agent.Definition = "b"), "payer");
-        await fleet.UntilAsync(1, "step_claim", "needs_definition = 'a' AND state = 'open' AND owner IS NULL");
+        await fleet.UntilAsync(
+            1,
+            "step_claim",
+            $"needs_definition = 'a~defaults-{TestDefaults.Newest}' AND state = 'open' AND owner IS NULL"
+        );
         await fleet.WorkAsync(Payer.With(old, agent => agent.Definition = "a"), "payer");
 
         (await fleet.Runs.WaitAsync(run, Fleet.Soon, ct)).Status.ShouldBe("completed");

@@ -81,7 +81,9 @@ public sealed class A_set_up_mistake
     public async Task In_a_ballot_or_a_contract_is_logged(bool hasConsensus, string contract, string hint)
     {
         await using var service = new Service();
-        service.AddCoordination(backbone => (hasConsensus ? backbone.AddConsensus(_ => { }) : backbone).AddRuns());
+        service.AddCoordination(backbone =>
+            (hasConsensus ? backbone.AddConsensus(_ => { }) : backbone).AddRuns(runs => runs.StrictSchemas = false)
+        );
         service.Services.AddAgent<Echo>("echo", agent => agent.Contract = "echo.v1");
         await service.StartAsync();
         var ballot = new DecisionPlan
@@ -125,6 +127,7 @@ public sealed class A_set_up_mistake
     public async Task In_an_output_s_type_names_the_member_that_is_lost(bool isStrict, string status)
     {
         await using var service = new Service();
+        service.Services.AddStrictChecks(enabled: false);
         service.AddCoordination();
         service.Services.AddAgent<Narrowing>("narrowing", agent => agent.StrictReplay = isStrict);
         await service.StartAsync();

@@ -34,11 +34,33 @@ public sealed class An_application_s_bus
         consumed.ShouldBe([new ClaimPaid("paid", 7)]);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Has_its_own_observers_and_Coordination_has_those_that_ConfigureBus_adds(bool isFirst)
+    {
+        var (applications, ours) = (new Addresses(), new Addresses());
+        await using var service = new Service();
+        Action[] registrations =
+        [
+            () => AddBus(service.Services.AddSingleton<IReceiveObserver>(applications)),
+            () => service.AddCoordination(backbone => backbone.ConfigureBus(bus => bus.AddReceiveObserver(_ => ours)).AddRuns()),
+        ];
+        Array.ForEach(isFirst ? registrations : [.. registrations.Reverse()], register => register());
+        service.Services.AddAgent<Emitter>("emitter");
+        await service.StartAsync();
+
+        await service.RunAsync(Plan.Named("pay").Step("pay", "emitter", new Claim("paid", 7)));
+
+        await Eventually.Until(() => !consumed.IsEmpty, Fleet.Soon, "the event", TestContext.Current.CancellationToken);
+        ours.Seen.ShouldContain(address => address.Contains("agent-emitter"));
+        applications.Seen.ShouldNotBeEmpty();
+        applications.Seen.Intersect(ours.Seen).ShouldBeEmpty();
+    }
+
     [Fact]
     public async Task That_is_added_second_without_isolation_is_refused_with_the_remedy()
     {
         await using var service = new Service();
-        service.AddCoordination();
+        service.AddCoordination(backbone => backbone.Isolate(enabled: false).AddRuns());
 
         Should.Throw<ConfigurationException>(() => AddBus(service.Services)).Message.ShouldContain("Isolate()");
     }
@@ -81,7 +103,7 @@ public sealed class An_application_s_bus
     public async Task That_is_ours_reports_a_message_that_nobody_committed()
     {
         await using var service = new Service();
-        service.AddCoordination();
+        service.AddCoordination(backbone => backbone.Isolate(enabled: false).AddRuns());
         await service.StartAsync();
 
         await using (var scope = service.Get<IServiceScopeFactory>().CreateAsyncScope())
@@ -141,5 +163,26 @@ public sealed class An_application_s_bus
             await context.SleepAsync(TimeSpan.FromMilliseconds(200), cancellationToken);
             return claim.Cents > 0 ? claim : throw new PermanentFailure("There is nothing to pay.");
         }
+    }
+
+    private sealed class Addresses : IReceiveObserver
+    {
+        public ConcurrentQueue<string> Seen { get; } = new();
+
+        public Task PreReceive(ReceiveContext context)
+        {
+            Seen.Enqueue($"{context.InputAddress}");
+            return Task.CompletedTask;
+        }
+
+        public Task PostReceive(ReceiveContext context) => Task.CompletedTask;
+
+        public Task PostConsume<T>(ConsumeContext<T> context, TimeSpan duration, string consumerType)
+            where T : class => Task.CompletedTask;
+
+        public Task ConsumeFault<T>(ConsumeContext<T> context, TimeSpan duration, string consumerType, Exception exception)
+            where T : class => Task.CompletedTask;
+
+        public Task ReceiveFault(ReceiveContext context, Exception exception) => Task.CompletedTask;
     }
 }

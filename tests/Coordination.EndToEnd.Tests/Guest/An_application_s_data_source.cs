@@ -35,7 +35,7 @@ public sealed class An_application_s_data_source
     {
         var (adopted, configured) = (await NewStoreAsync(), await (await TestServers.Postgres(Ct)).NewDatabaseAsync(ct: Ct));
         await using var service = new Service();
-        service.Services.AddCoordinationClient(configured).AddSingleton(_ => NpgsqlDataSource.Create(adopted));
+        service.Services.AddCoordinationClient(configured, isolate: false).AddSingleton(_ => NpgsqlDataSource.Create(adopted));
 
         (await service.Runs.GetAgentTypesAsync(Ct)).ShouldBeEmpty();
 

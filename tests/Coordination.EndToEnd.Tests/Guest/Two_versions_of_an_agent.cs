@@ -33,7 +33,7 @@ public sealed class Two_versions_of_an_agent
 
     [Theory]
     [InlineData(null, "completed")]
-    [InlineData("de", "failed")]
+    [InlineData("de", "rejected")]
     public async Task Differ_in_an_optional_member_without_harm_while_it_is_unset(string? language, string status)
     {
         await using var service = new Service();

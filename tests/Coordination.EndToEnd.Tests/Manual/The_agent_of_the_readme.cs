@@ -101,7 +101,7 @@ public sealed class The_agent_of_the_readme : IDisposable
         string[] args = [$"Coordination:File={Path.Combine(folder.FullName, "test.db")}", "Logging:LogLevel:Default=None"];
 
         var builder = Host.CreateApplicationBuilder(args);
-        builder.AddCoordination(defaults: "0.6").AddSingleton(model).AddSingleton(bank).AddAgent<RefundAgent>(RefundAgent.Contract);
+        builder.AddCoordination(defaults: "0.7").AddSingleton(model).AddSingleton(bank).AddAgent<RefundAgent>(RefundAgent.Contract);
         using var host = builder.Build();
         await host.StartAsync();
 

@@ -22,6 +22,7 @@ internal sealed class Listeners : IAsyncDisposable
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
+    public string? Database { get; private set; }
     public RunClient Runs => Get<RunClient>();
     public IUnitOfWorkFactory Units => Get<IUnitOfWorkFactory>();
 
@@ -33,22 +34,25 @@ internal sealed class Listeners : IAsyncDisposable
         bool start = true,
         bool strictReplay = false,
         TimeSpan? lookAfter = null,
-        Action<IServiceCollection>? configure = null
+        Action<IServiceCollection>? configure = null,
+        string defaults = TestDefaults.Newest
     )
     {
         var fleet = new Listeners();
         var broker = onServers ? await (await TestServers.Rabbit(Token)).NewVirtualHostAsync(Token) : null;
-        var database = onServers ? await (await TestServers.Postgres(Token)).NewInstallationAsync(Token) : null;
+        var database = fleet.Database = onServers ? await (await TestServers.Postgres(Token)).NewInstallationAsync(Token) : null;
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddCoordination(backbone =>
-            (
-                onServers
-                    ? backbone.UseRabbitMq($"{broker}").UsePostgres(database!)
-                    : backbone.UseInMemory().UseSqlite(Path.Combine(fleet.folder.FullName, "test.db"))
-            )
-                .AddRuns(runs => runs.LookAfter = lookAfter ?? runs.LookAfter)
-                .AddConsensus()
-        );
+        builder
+            .Services.AddCoordinationDefaults(defaults)
+            .AddCoordination(backbone =>
+                (
+                    onServers
+                        ? backbone.UseRabbitMq($"{broker}").UsePostgres(database!)
+                        : backbone.UseInMemory().UseSqlite(Path.Combine(fleet.folder.FullName, "test.db"))
+                )
+                    .AddRuns(runs => runs.LookAfter = lookAfter ?? runs.LookAfter)
+                    .AddConsensus()
+            );
         builder
             .Services.AddSingleton(fleet)
             .AddAgent<Listener>(

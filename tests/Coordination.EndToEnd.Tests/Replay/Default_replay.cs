@@ -45,6 +45,8 @@ public sealed partial class Default_replay(DefaultReplayHost host) : ReplayContr
     [Fact]
     public async Task Lets_an_agent_skip_work_that_its_own_database_shows_as_done()
     {
+        // Later defaults have strict checks, which refuse the unused answers.
+        await using var older = Fleet = await Messages.Listeners.CreateAsync(onServers: false, defaults: "0.5");
         var run = await Fleet.SubmitAsync(
             async (context, _) =>
             {

@@ -31,7 +31,7 @@ public abstract partial class ReplayContract
 
     private protected ReplayContract(Listeners fleet) => Fleet = fleet;
 
-    private protected Listeners Fleet { get; }
+    private protected Listeners Fleet { get; set; }
     private protected ConcurrentQueue<string> Acts { get; } = new();
 
     private protected static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -31,7 +31,8 @@ public sealed class Strict_replay(StrictReplayHost host) : ReplayContract(host.F
         );
         await Fleet.UntilAsync("coord_v1_waits WHERE run_id = @run AND reason <> 'queued'", run);
 
-        await using (var blocker = await Fleet.Get<NpgsqlDataSource>().OpenConnectionAsync(Token))
+        await using var database = NpgsqlDataSource.Create(Fleet.Database!);
+        await using (var blocker = await database.OpenConnectionAsync(Token))
         {
             await using var transaction = await blocker.BeginTransactionAsync(Token);
             await blocker.RunAsync("LOCK coordination.effect_journal IN SHARE MODE");
@@ -53,6 +54,7 @@ public sealed class Strict_replay(StrictReplayHost host) : ReplayContract(host.F
     [Fact]
     public async Task A_fallback_without_a_declaration_is_held_before_the_failed_call_is_retried()
     {
+        await using var older = Fleet = await Messages.Listeners.CreateAsync(onServers: true, strictReplay: true, defaults: "0.5");
         var declares = false;
         var run = await Fleet.SubmitAsync(
             async (context, _) =>

@@ -96,7 +96,7 @@ public sealed class A_caller_in_a_transaction_scope(Shop shop) : IClassFixture<S
     [Fact]
     public async Task Still_enlists_its_own_statements_with_the_data_source_from_the_container()
     {
-        await using var program = shop.Client();
+        await using var program = new ServiceCollection().AddCoordinationClient(shop.Fleet.Database, isolate: false).BuildServiceProvider();
         var order = Shop.NewOrder();
 
         using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))

@@ -1,3 +1,5 @@
+using Coordination.Testing;
+
 namespace Coordination.Faults.Matrix;
 
 /// <summary>How large a run of the crash matrix is. A course of events is reproduced by seed and commit, as far as processes can be.</summary>
@@ -28,7 +30,7 @@ public sealed record MatrixSettings
     /// <summary>The defaults of today's processes. Unless set, the newest, except in a fleet that is being upgraded, as the manual advises.</summary>
     public string Defaults
     {
-        get => field ?? (Earlier is null ? "0.6" : OriginalDefaults);
+        get => field ?? (Earlier is null ? TestDefaults.Newest : OriginalDefaults);
         init;
     }
 

@@ -52,13 +52,14 @@ internal sealed class Installation(Sdk sdk, IHost host, Uri broker, string datab
             command.Output.Split('\n').Single(line => line.StartsWith(prefix, StringComparison.Ordinal))[prefix.Length..].Trim('\'', '"');
     }
 
-    public Child StartGateway()
+    public Child StartGateway(string defaults = TestDefaults.Newest)
     {
         gateways.Add(
             new Child(
                 [.. Tool, "gateway", "--", .. sdk.Agents],
                 [
                     .. login,
+                    (TestDefaults.Variable, defaults),
                     ("Coordination__Worker__LeaseTtl", "00:00:05"),
                     ("Coordination__Worker__PollInterval", "00:00:00.2"),
                     ("Coordination__Worker__CancelGrace", "00:00:00.2"),

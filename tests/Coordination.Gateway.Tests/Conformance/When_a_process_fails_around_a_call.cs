@@ -16,8 +16,12 @@ public sealed class When_a_process_fails_around_a_call
     public Task A_killed_gateway_ends_its_program_and_the_next_one_recovers(string sdk) => KillAsync(sdk, isProgram: false, isTeam: false);
 
     [Theory, MemberData(nameof(Sdks))]
-    public Task A_killed_program_ends_its_gateway_and_the_next_one_recovers_under_a_team_s_login(string sdk) =>
+    public Task A_killed_program_is_restarted_and_recovers_under_a_team_s_login(string sdk) =>
         KillAsync(sdk, isProgram: true, isTeam: true);
+
+    [Fact]
+    public Task Under_the_defaults_of_release_5_a_killed_program_ends_its_gateway_and_the_next_one_recovers() =>
+        KillAsync("python", isProgram: true, isTeam: false, defaults: "0.5");
 
     [Theory, MemberData(nameof(Sdks)), Trait("long", "sdks")]
     public Task A_killed_gateway_of_a_team_is_recovered_too(string sdk) => KillAsync(sdk, isProgram: false, isTeam: true);
@@ -43,18 +47,21 @@ public sealed class When_a_process_fails_around_a_call
     [Theory, MemberData(nameof(Sdks)), Trait("long", "sdks")]
     public Task SIGTERM_to_the_gateway_lets_its_steps_finish(string sdk) => TerminateAsync(sdk, isProgram: false);
 
-    private static async Task KillAsync(string sdk, bool isProgram, bool isTeam)
+    private static async Task KillAsync(string sdk, bool isProgram, bool isTeam, string defaults = TestDefaults.Newest)
     {
         await using var installation = await Installation.StartAsync(sdk);
         if (isTeam)
             await installation.AddTeamAsync();
-        var gateway = installation.StartGateway();
+        var gateway = installation.StartGateway(defaults);
         await installation.ReachAsync(Moments, NoTimeout);
 
         await Child.SignalAsync(isProgram ? installation.Cases[0].ProgramId : gateway.Id, "KILL");
 
-        (await gateway.ExitCodeAsync()).ShouldBe(isProgram ? 1 : 128 + 9);
-        installation.StartGateway();
+        if (!isProgram || defaults == "0.5")
+        {
+            (await gateway.ExitCodeAsync()).ShouldBe(isProgram ? 1 : 128 + 9);
+            installation.StartGateway(defaults);
+        }
         await installation.EndAsync();
         Assert.All(installation.Cases, one => one.ShouldHaveRecovered());
     }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Coordination.TestHost;
+using Coordination.Testing;
 using Coordination.Testing.Providers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -21,7 +22,7 @@ public abstract class Desk(string[]? command) : IAsyncLifetime
             program = await ProgramConnection.OpenAsync(new() { Command = command }, token);
         Host = await CoordinationTestHost.StartAsync(
             coordination => AddAgents(coordination.Services),
-            new TestHostOptions { Defaults = "0.6", Timeout = TimeSpan.FromSeconds(90) },
+            new TestHostOptions { Defaults = TestDefaults.Newest, Timeout = TimeSpan.FromSeconds(90) },
             token
         );
     }

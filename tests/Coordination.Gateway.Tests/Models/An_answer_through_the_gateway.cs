@@ -1,4 +1,5 @@
 using Coordination.Contracts;
+using Coordination.Testing;
 using Coordination.Testing.Providers;
 using Coordination.Workers;
 
@@ -145,8 +146,8 @@ public sealed class An_answer_through_the_gateway(ModelHosts hosts)
     }
 
     [Theory]
-    [InlineData("0.6", Finish.Refused)]
-    [InlineData("0.6", Finish.Truncated)]
+    [InlineData(TestDefaults.Newest, Finish.Refused)]
+    [InlineData(TestDefaults.Newest, Finish.Truncated)]
     [InlineData("0.5", Finish.Complete)]
     public async Task Is_left_to_the_client_if_it_is_a_refusal_or_truncated_and_under_the_old_defaults(string defaults, Finish finish)
     {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Coordination.Testing;
 using Coordination.Testing.Providers;
 using Coordination.Workers;
 
@@ -48,7 +49,7 @@ public sealed class ClientCalls : ICollectionFixture<ModelHosts>;
 
 internal static class ClientCallExtensions
 {
-    public static Task<ModelHost> OfAsync(this ModelHosts hosts, string sdk, string defaults = "0.6") =>
+    public static Task<ModelHost> OfAsync(this ModelHosts hosts, string sdk, string defaults = TestDefaults.Newest) =>
         hosts.OfAsync(Sdk.Named(sdk).ModelCalls(defaults), _ => throw new InvalidOperationException("No call has begun."));
 
     /// <summary>The provider gives the replies in turn, and repeats the last one.</summary>

@@ -14,7 +14,7 @@ public sealed class Embeddings_of_a_real_server
             TestContext.Current.CancellationToken
         );
         var url = new Uri(server.Endpoint, "v1");
-        await using var host = await ModelHost.StartAsync(Sdk.Named(sdk).ModelCalls("0.6"), url);
+        await using var host = await ModelHost.StartAsync(Sdk.Named(sdk).ModelCalls(TestDefaults.Newest), url);
         var call = new ClientCall("embeddings") { Backend = "main" };
 
         var (through, direct) = (await host.CallAsync(call), await host.CallAsync(call with { Url = $"{url}" }));

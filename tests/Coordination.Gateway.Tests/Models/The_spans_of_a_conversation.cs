@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
 using Coordination.Contracts;
+using Coordination.Testing;
 using Coordination.Testing.Providers;
 
 namespace Coordination.Gateway.Tests.Models;
@@ -12,7 +13,7 @@ public sealed class The_spans_of_a_conversation(ModelHosts hosts)
 {
     [Theory]
     [InlineData("0.5", 3)]
-    [InlineData("0.6", 2)]
+    [InlineData(TestDefaults.Newest, 2)]
     public async Task Share_its_id_under_the_new_defaults(string defaults, int ids)
     {
         var (host, spans, token) = (

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Coordination.Gateway.Tests.Supervision;
 using Coordination.Sagas.Consensus;
 using Coordination.TestHost;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -39,7 +40,7 @@ public abstract class Language(string[]? command) : IAsyncLifetime, ILoggerProvi
                 else
                     coordination.Services.AddRemoteAgents(program);
             },
-            new TestHostOptions { Defaults = "0.6" },
+            new TestHostOptions { Defaults = TestDefaults.Newest },
             token
         );
     }

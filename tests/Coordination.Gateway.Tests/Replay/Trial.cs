@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Coordination.Models.Tests.Replay;
+using Coordination.Testing;
 using Coordination.Workers;
 
 namespace Coordination.Gateway.Tests.Replay;
@@ -134,7 +135,7 @@ internal sealed class Trial(int seed, Hops hops, Node? given = null)
         RemoteProgram.Settings(epoch) with
         {
             Answers = answers.ToDictionary(),
-            DefaultsOfNewStep = Store.ReleaseDefaults.All[seed % 2],
+            DefaultsOfNewStep = Store.ReleaseDefaults.Find(TestDefaults.OfSeed(seed))!,
             Replay = () =>
                 new ReplaySettings
                 {

@@ -87,7 +87,7 @@ public sealed class Processes_on_servers : IDisposable
         var broker = await rabbit.NewUserAsync(await rabbit.NewVirtualHostAsync(Token), "host", ".*", ".*", ".*", Token);
         workspace.Variables["Coordination__Broker"] = broker.AbsoluteUri;
         workspace.Variables["Coordination__Database"] = await (await TestServers.Postgres(Token)).NewDatabaseAsync(ct: Token);
-        workspace.Variables["Coordination__Defaults"] = "0.6";
+        workspace.Variables["Coordination__Defaults"] = TestDefaults.Newest;
         var host = workspace.Start(Workspace.Tool, "host", "--urls", workspace.Url, "--wait-for-setup");
         var gateway = workspace.Start([Workspace.Tool, "gateway", "--", .. Sdk.Named("python").Errands]);
         await Task.WhenAll(host.LineAsync("migrations are missing"), gateway.LineAsync("migrations are missing"));

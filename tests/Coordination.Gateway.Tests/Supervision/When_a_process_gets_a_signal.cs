@@ -31,6 +31,7 @@ public sealed class When_a_process_gets_a_signal : IDisposable
     [Theory, MemberData(nameof(Crashes))]
     public async Task A_crash_leaves_no_process_behind(string launcher, string signal, string target)
     {
+        workspace.Variables["Coordination__Gateway__Restart"] = "false";
         var (gateway, _) = await SignalAsync(launcher, signal, target);
 
         await Eventually.Until(() => workspace.Processes is [], TimeSpan.FromSeconds(30), "all processes to end");

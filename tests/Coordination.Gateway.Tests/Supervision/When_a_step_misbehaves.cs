@@ -39,7 +39,7 @@ public sealed class When_a_step_misbehaves : IDisposable
     [Fact]
     public async Task One_that_kills_its_process_fails_alone_under_the_new_defaults()
     {
-        workspace.Variables["Coordination__Defaults"] = "0.6";
+        workspace.Variables["Coordination__Defaults"] = TestDefaults.Newest;
         workspace.Variables["Coordination__Worker__MaxCrashes"] = "2";
         workspace.Variables["Coordination__Worker__LeaseTtl"] = "00:00:08";
         var dev = await workspace.DevAsync(Python);

@@ -36,7 +36,7 @@ public sealed class The_loop_policy
                 || block.Text.Contains("\"Coordination\": {")
                 || (block.Text.Contains("export Coordination__") && block.Text.Contains("coordination host"))
             )
-            .Where(block => !(block.Text.Contains("Defaults") && block.Text.Contains("0.6")))
+            .Where(block => !(block.Text.Contains("Defaults") && block.Text.Contains(TestDefaults.Newest)))
             .Select(block => block.Place)
             .ShouldBeEmpty();
 
@@ -46,6 +46,9 @@ public sealed class The_loop_policy
         var compose = File.ReadAllText(Path.Combine(ManualBlock.Root, "docker-compose.yml"));
         compose.ShouldContain("Coordination__Defaults: ${COORDINATION_DEFAULTS:-}");
         compose.ShouldContain("Coordination__Runs__Loops: ${COORDINATION_LOOPS:-}");
-        ManualBlock.Of("docs/operating/compose.md").First().Lines.ShouldContain("echo COORDINATION_DEFAULTS=0.6 >> .env");
+        ManualBlock
+            .Of("docs/operating/compose.md")
+            .First()
+            .Lines.ShouldContain($"echo COORDINATION_DEFAULTS={TestDefaults.Newest} >> .env");
     }
 }

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Coordination.Contracts;
 using Coordination.Gateway;
 using Coordination.TestHost;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -176,7 +177,8 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("""  "defaults":"0.7","knownDefaults":["0.5","0.6","0.7"],""", "0.5", "it must be 0.5 or 0.6")]
+    [InlineData("""  "defaults":"9.9","knownDefaults":["0.5","0.6","9.9"],""", "0.5", "it must be 0.5, 0.6 or 0.7")]
+    [InlineData("""  "knownDefaults":["0.5","0.6"],""", "0.7", "set Coordination:Defaults to 0.6 for this gateway")]
     [InlineData("", "0.6", "the program's SDK does not know")]
     public async Task Defaults_that_one_side_does_not_know_are_refused_on_both_sides(string members, string setting, string cause)
     {
@@ -191,16 +193,18 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("", false)]
-    [InlineData("""  "knownDefaults":["0.5","0.6"],""", true)]
-    public async Task A_step_with_new_defaults_is_taken_only_if_the_SDK_knows_them(string members, bool isTaken)
+    [InlineData("", "0.6", false)]
+    [InlineData("""  "knownDefaults":["0.5","0.6"],""", "0.6", true)]
+    [InlineData("""  "knownDefaults":["0.5","0.6"],""", "0.7", false)]
+    [InlineData("""  "knownDefaults":["0.5","0.6","0.7"],""", "0.7", true)]
+    public async Task A_step_with_new_defaults_is_taken_only_if_the_SDK_knows_them(string members, string defaults, bool isTaken)
     {
         connection = await program.ConnectAsync(ScriptedProgram.Hello.Insert(1, members));
 
         var definitions = RemoteAdapter.AgentsOf(connection).Single().Definitions.ToList();
 
         definitions.ShouldContain("script.v1");
-        definitions.Contains("script.v1~defaults-0.6").ShouldBe(isTaken);
+        definitions.Contains($"script.v1~defaults-{defaults}").ShouldBe(isTaken);
     }
 
     [Fact]
@@ -253,7 +257,9 @@ public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
 
     private async Task StartAsync()
     {
-        connection = await program.ConnectAsync();
+        connection = await program.ConnectAsync(
+            ScriptedProgram.Hello.Insert(1, $"\"knownDefaults\":{JsonSerializer.Serialize(TestDefaults.All)},")
+        );
         host = await CoordinationTestHost.StartAsync(builder => builder.Services.AddRemoteAgents(connection), cancellationToken: Token);
     }
 

@@ -213,7 +213,7 @@ public abstract class When_a_backup_is_restored : IAsyncLifetime
     [Fact]
     public async Task A_lost_failure_after_which_a_step_has_fallen_back_keeps_work_paused()
     {
-        await StartAsync(defaults: "0.6");
+        await StartAsync(defaults: TestDefaults.Newest);
         var gate = (await TypeAsync("stop tool card --json")).Json.GetProperty("stop").GetProperty("id").GetGuid();
         var run = await Runs.SubmitAsync(
             Plan.Named("order").Step("pay", "cashier", new Order("card", "Ida")).Build(),
@@ -222,7 +222,7 @@ public abstract class When_a_backup_is_restored : IAsyncLifetime
         await Eventually.Until(async () => await NumberAsync("count(*) FROM coordination.step_claim") > 0, MaxWait, "the step", Cancel);
         await StopAsync();
         var backup = await CopyAsync();
-        await StartAsync(defaults: "0.6");
+        await StartAsync(defaults: TestDefaults.Newest);
         await TypeAsync($"resume {gate}");
         await EndsAsync(run, "completed");
         await StopAsync();

@@ -96,14 +96,11 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
         // The answers are to the questions of the first release.
         await ApproveAsync(questions.Where(question => question.RunId != claims["settling-large"]));
         (await EndsAsync()).ShouldBe(["waiting completed", "waiting-large failed", "settling-large failed"], ignoreOrder: true);
+        await AcceptAsync("claim.v1");
+        await AcceptAsync("reader.v1");
         claims.Clear();
         foreach (var (id, text) in new[] { ("new", Bookable), ("new-large", OverTheLimit) })
-            claims[id] = await portal.SubmitAsync(
-                NextClaimsRelease.ClaimContract,
-                new(id, "bo", [new(text, "en")], "EUR"),
-                plan: plan => plan.Within(TimeSpan.FromDays(30)),
-                cancellationToken: Cancel
-            );
+            await UntilAsync(() => TrySubmitAsync(id, text), "the host to see the accepted schemas");
         await ApproveAsync(await QuestionsAsync(2));
         (await EndsAsync()).ShouldBe(["new completed", "new-large failed"], ignoreOrder: true);
 
@@ -184,6 +181,32 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
         events.TextOf("reply").ShouldContain("Broken windows are covered.");
         var foreign = await adjusters.Conversation(Claims.Contracts.Agents.Chat, "ada").ReadAsync(events[0].Cursor, _ => true);
         foreign.Lines().ShouldBe(["Gap deleted"]);
+    }
+
+    /// <summary>Pastes the command with which an operator accepts a changed schema.</summary>
+    private async Task AcceptAsync(string contract)
+    {
+        string[] database = ["--database", installation.Owner];
+        var shown = await Typed.RunAsync(["contracts", "show", contract, .. database]);
+        var line = shown.Out.Split('\n').Single(line => line.StartsWith("to accept", StringComparison.Ordinal));
+        var accepted = await Typed.RunAsync([.. line.Trim().Split(' ').SkipWhile(word => word != "contracts"), .. database]);
+        accepted.ExitCode.ShouldBe(0, accepted.All);
+    }
+
+    private async Task<bool> TrySubmitAsync(string id, string text)
+    {
+        Guid run = claims[id] = await portal.SubmitAsync(
+            NextClaimsRelease.ClaimContract,
+            new(id, "bo", [new(text, "en")], "EUR"),
+            plan: plan => plan.Within(TimeSpan.FromDays(30)),
+            cancellationToken: Cancel
+        );
+        RunInfo? seen = null;
+        await UntilAsync(
+            async () => (seen = await portal.GetAsync(run, Cancel)) is { Status: RunInfo.Running or RunInfo.Rejected },
+            "the admission"
+        );
+        return seen!.Status == RunInfo.Running;
     }
 
     private static void AddAssessment(IServiceCollection services) =>

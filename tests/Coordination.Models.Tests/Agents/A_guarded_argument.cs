@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Text.Json;
 using Coordination.Contracts;
+using Coordination.Testing;
 using Coordination.Testing.Providers;
 using Coordination.Workers;
 using Microsoft.Extensions.AI;
@@ -50,7 +51,7 @@ public sealed class A_guarded_argument
     [Fact]
     public async Task Of_the_agent_s_own_call_is_denied_until_a_person_has_made_it_a_fact_and_is_counted_once()
     {
-        var (context, stops) = (new TestAgentContext { AgentType = "counted", Defaults = "0.6" }, 0L);
+        var (context, stops) = (new TestAgentContext { AgentType = "counted", Defaults = TestDefaults.Newest }, 0L);
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
         {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Coordination.Testing;
 using Coordination.Testing.Providers;
 using Coordination.Workers;
 using Coordination.Workers.Tests;
@@ -32,7 +33,7 @@ public sealed class When_a_deployment_follows_an_approval : IAsyncDisposable
     [InlineData("inside", false), InlineData("async", false), InlineData("blocking", false)]
     public async Task An_approval_that_the_step_no_longer_asks_for_is_reported(string how, bool isStrict)
     {
-        await using var host = await StartAsync(how, isStrict);
+        await using var host = await StartAsync(how, isStrict, defaults: "0.5");
 
         var end = await DeployAsync(host, how, Photo, true);
 
@@ -93,7 +94,7 @@ public sealed class When_a_deployment_follows_an_approval : IAsyncDisposable
     [InlineData("async", false, 2), InlineData("blocking", false, 1)]
     public async Task One_that_is_used_or_asked_again_is_not_reported(string how, bool isStrict, int questions)
     {
-        await using var host = await StartAsync(how, isStrict);
+        await using var host = await StartAsync(how, isStrict, defaults: isStrict ? TestDefaults.Newest : "0.5");
 
         var end = await DeployAsync(host, how, "Pay kindly.", [.. Enumerable.Repeat(true, questions)]);
 
@@ -188,7 +189,12 @@ public sealed class When_a_deployment_follows_an_approval : IAsyncDisposable
         return (await loop.GetResponseAsync("Refund.", new ChatOptions { Instructions = prompt, Tools = [refund] })).Text;
     }
 
-    private Task<Embedded> StartAsync(string how, bool isStrict = false, Action<IServiceCollection>? more = null) =>
+    private Task<Embedded> StartAsync(
+        string how,
+        bool isStrict = false,
+        Action<IServiceCollection>? more = null,
+        string defaults = TestDefaults.Newest
+    ) =>
         Embedded.StartAsync(
             services =>
             {
@@ -197,7 +203,8 @@ public sealed class When_a_deployment_follows_an_approval : IAsyncDisposable
                 services.AddAIAgent<When_a_person_is_asked.Factory>("support");
                 more?.Invoke(services);
             },
-            agent => agent.StrictReplay = isStrict
+            agent => agent.StrictReplay = isStrict,
+            defaults: defaults
         );
 
     private AIAgent Create(AgentContext context, string how)

@@ -17,7 +17,7 @@ public sealed class When_a_person_is_asked
     [Fact]
     public async Task One_id_with_another_text_is_another_question()
     {
-        await using var embedded = await Embedded.StartAsync();
+        await using var embedded = await Embedded.StartAsync(defaults: "0.5");
         var run = await embedded.SubmitAsync(async context =>
         {
             foreach (var cents in new[] { 500, 900_000, 500 })
@@ -111,7 +111,7 @@ public sealed class When_a_person_is_asked
             );
         }
 
-        var context = Shop.Context(out var answer);
+        var context = Shop.Context(out var answer, "0.5");
         (await Should.ThrowAsync<InputRequiredException>(TalkAsync(context, first: 5))).Question.ShouldBe("Pay 5?");
 
         answer("approve", true);

@@ -70,7 +70,7 @@ public sealed class When_a_step_resumes
             return (await Should.ThrowAsync<EffectFailure>(call)).Code;
         }
 
-        var context = new TestAgentContext();
+        var context = new TestAgentContext { Defaults = "0.5" };
         for (var attempt = 0; attempt < 2; attempt++, context = await context.NextAttemptAsync())
         {
             (await Task.WhenAll(FailAsync(context, "a"), FailAsync(context, "a"), FailAsync(context, "b"))).ShouldBe([
@@ -120,7 +120,7 @@ public sealed class When_a_step_resumes
             return [.. ids, context.NewId()];
         }
 
-        var context = new TestAgentContext();
+        var context = new TestAgentContext { Defaults = "0.5" };
         var first = await IdsAsync(context);
 
         (await IdsAsync(await context.NextAttemptAsync())).ShouldBe(first);
@@ -230,7 +230,7 @@ public sealed class When_a_step_resumes
                     request.AssistantTurns == 0 ? $$"""{"cents":{{request.UserTexts[0][^1]}}}""" : """{"cents":80}"""
                 )
         );
-        var context = Shop.Context(out var answer);
+        var context = Shop.Context(out var answer, "0.5");
         await TalkWithClockAsync(context, provider, clock: 1);
         context = await context.NextAttemptAsync();
         answer((await Should.ThrowAsync<InputRequiredException>(TalkWithClockAsync(context, provider, clock: 2))).QuestionId, false);
@@ -317,7 +317,7 @@ public sealed class When_a_step_resumes
     public async Task A_new_effect_after_a_fresh_answer_waits_for_a_person_who_sees_both(bool allowed)
     {
         await using var provider = Forgetful();
-        await using var embedded = await Embedded.StartAsync();
+        await using var embedded = await Embedded.StartAsync(defaults: "0.5");
         var run = await embedded.SubmitAsync(async context =>
         {
             var text = await TalkWithClockAsync(context, provider, context.Attempt);
@@ -339,7 +339,7 @@ public sealed class When_a_step_resumes
     public async Task The_question_survives_a_crash_right_after_the_fresh_answer()
     {
         await using var provider = Forgetful();
-        var context = new TestAgentContext();
+        var context = new TestAgentContext { Defaults = "0.5" };
         await TalkWithClockAsync(context, provider, clock: 1);
         for (var attempt = 2; attempt <= 3; attempt++)
         {
@@ -360,7 +360,10 @@ public sealed class When_a_step_resumes
             await TalkWithClockAsync(context, provider, ++attempts);
             throw new TransientFailure("Once more.") { RetryAfter = TimeSpan.FromMilliseconds(1) };
         };
-        await using var embedded = await Embedded.StartAsync(services => services.AddSingleton(undo).AddAgent<Booker>("booker"));
+        await using var embedded = await Embedded.StartAsync(
+            services => services.AddSingleton(undo).AddAgent<Booker>("booker"),
+            defaults: "0.5"
+        );
         var run = await embedded.Runs.SubmitAsync(
             Plan.Named("trip")
                 .Step("book", "booker", new Job(""), compensateWith: "booker")
@@ -397,7 +400,7 @@ public sealed class When_a_step_resumes
                     ),
                 ]
             );
-        var context = Shop.Context(out var answer);
+        var context = Shop.Context(out var answer, "0.5");
         await Should.ThrowAsync<InputRequiredException>(TalkAsync(context));
 
         answer("go", true);

@@ -103,7 +103,7 @@ public sealed class When_an_agent_handles_a_failure
     [InlineData("awaited later"), InlineData("unawaited after")]
     public async Task A_failure_that_it_has_swallowed_still_fails_the_step_with_the_remedy(string when)
     {
-        await using var embedded = await Embedded.StartAsync();
+        await using var embedded = await Embedded.StartAsync(defaults: "0.5");
         var run = await embedded.SubmitAsync(async context =>
         {
             Task<int> SmsAsync() => FailAsync(context, 0, "sms");

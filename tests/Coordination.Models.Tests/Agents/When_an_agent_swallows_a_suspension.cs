@@ -161,7 +161,7 @@ public sealed class When_an_agent_swallows_a_suspension
     public async Task A_child_run_that_outlasts_an_irreversible_tool_leaves_no_doubt()
     {
         await using var provider = Shop.Provider(Reply.ToolCall("mail"));
-        await using var embedded = await Embedded.StartAsync(agent: options => options.WaitInPlace = TimeSpan.Zero);
+        await using var embedded = await Embedded.StartAsync(agent: options => options.WaitInPlace = TimeSpan.Zero, defaults: "0.5");
         var checkEnds = new TaskCompletionSource<string>();
         var check = Embedded.PlanOf(embedded.Define(_ => checkEnds.Task));
         var run = await embedded.SubmitAsync(context =>
@@ -228,10 +228,10 @@ public sealed class When_an_agent_swallows_a_suspension
         provider.Requests.Count.ShouldBe(1);
     }
 
-    [Fact]
-    public async Task An_irreversible_call_that_has_begun_finishes_beside_a_question()
+    [Theory, InlineData("0.5"), InlineData(TestDefaults.Newest)]
+    public async Task An_irreversible_call_that_has_begun_finishes_beside_a_question(string defaults)
     {
-        var context = new TestAgentContext();
+        var context = new TestAgentContext { Defaults = defaults };
         var asked = new TaskCompletionSource();
         var sending = context.Effect(
             "send",
@@ -247,8 +247,12 @@ public sealed class When_an_agent_swallows_a_suspension
         Should.Throw<InputRequiredException>(() => context.Ask<bool>("go", "Go?"));
         asked.SetResult();
 
-        (await sending).ShouldBe("paid 1");
+        // Strict replay delivers no result to a suspended agent, but records it.
+        (await Shop.SwallowAsync(() => sending, "suspended")).ShouldBe(defaults == "0.5" ? "paid 1" : "suspended");
         await Should.ThrowAsync<InputRequiredException>(shop.PayAsync(context, 2));
+        var next = await context.NextAttemptAsync();
+        (await next.Effect("send", EffectClass.Irreversible, null, (_, _) => Task.FromResult("sent again"))).ShouldBe("paid 1");
+        shop.Refunds.ShouldBe([1]);
     }
 
     [Theory, InlineData(EffectClass.Idempotent), InlineData(EffectClass.Pure), Trait("req", "BKP-06")]
@@ -296,10 +300,10 @@ public sealed class When_an_agent_swallows_a_suspension
         shop.Refunds.ShouldBe([7]);
     }
 
-    [Fact]
-    public async Task A_backoff_inside_a_keyed_call_is_not_counted_as_its_failure()
+    [Theory, InlineData("0.5"), InlineData(TestDefaults.Newest)]
+    public async Task A_backoff_inside_a_keyed_call_is_not_counted_as_its_failure(string defaults)
     {
-        var context = new TestAgentContext();
+        var context = new TestAgentContext { Defaults = defaults };
         for (var attempt = 0; attempt < 4; attempt++, context = await context.NextAttemptAsync())
         {
             var current = context;
@@ -310,7 +314,14 @@ public sealed class When_an_agent_swallows_a_suspension
                 (_, _) => current.Read<int>("rate", null, _ => throw new TransientFailure("Busy.") { RetryAfter = TimeSpan.FromHours(1) })
             );
 
-            (await Should.ThrowAsync<EffectFailure>(outer)).Tool.ShouldBe("rate@1");
+            if (defaults == "0.5")
+            {
+                (await Should.ThrowAsync<EffectFailure>(outer)).Tool.ShouldBe("rate@1");
+            }
+            else
+            {
+                await Should.ThrowAsync<SuspendSignal>(outer);
+            }
         }
     }
 

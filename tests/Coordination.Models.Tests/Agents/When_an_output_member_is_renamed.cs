@@ -52,8 +52,9 @@ public sealed class When_an_output_member_is_renamed
     public async Task Every_reader_gets_a_notice()
     {
         var logs = new ConcurrentQueue<string>();
-        await using var host = await Embedded.StartAsync(services =>
-            services.AddSingleton<ILoggerProvider>(new LogCollector(logs)).AddAgent<Echo>("echo")
+        await using var host = await Embedded.StartAsync(
+            services => services.AddSingleton<ILoggerProvider>(new LogCollector(logs)).AddAgent<Echo>("echo"),
+            defaults: "0.5"
         );
         var run = await host.Runs.SubmitAsync(Checker, Renamed);
 

@@ -61,7 +61,7 @@ public sealed class A_provider_s_failure
                 return request.System == "a" ? Reply.Error(ProviderError.ContextTooLong) : Done;
             }
         );
-        await using var host = await Embedded.StartAsync();
+        await using var host = await Embedded.StartAsync(defaults: "0.5");
 
         var run = await host.SubmitAsync(async context =>
         {

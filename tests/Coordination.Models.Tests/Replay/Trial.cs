@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.AI;
@@ -275,7 +276,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
                 TimeoutMs = 0,
             },
             Policy = ReplayPolicies.For(isStrict),
-            DefaultsOfNewStep = new TestAgentContext { Defaults = isStrict && seed % 2 == 1 ? "0.6" : "0.5" }
+            DefaultsOfNewStep = new TestAgentContext { Defaults = isStrict ? TestDefaults.OfSeed(seed) : "0.5" }
                 .Session
                 .Defaults,
             KeepModelAnswers = change == Change.Prompts,

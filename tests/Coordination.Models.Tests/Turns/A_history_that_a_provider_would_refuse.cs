@@ -194,7 +194,7 @@ public sealed class A_history_that_a_provider_would_refuse
     [Fact]
     public async Task Marks_the_turn_that_left_it()
     {
-        await using var host = await Embedded.StartAsync();
+        await using var host = await Embedded.StartAsync(defaults: "0.5");
         var job = host.Define(context =>
         {
             Read("r1 t").ForEach(context.Conversation.History.Add);

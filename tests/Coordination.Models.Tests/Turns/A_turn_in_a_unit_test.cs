@@ -203,7 +203,7 @@ public sealed class A_turn_in_a_unit_test : IDisposable
     [Fact]
     public async Task Is_held_if_it_can_neither_skip_nor_repeat_the_code_before_a_checkpoint()
     {
-        var context = new TestAgentContext().InConversation();
+        var context = new TestAgentContext { Defaults = "0.5" }.InConversation();
         await ExecuteAsync();
         context = await context.NextAttemptAsync();
 

@@ -66,7 +66,10 @@ public sealed class A_turn_that_completes_after_an_act : IDisposable
     [Fact]
     public async Task Keeps_it_in_the_history_if_a_new_prompt_has_left_it_out()
     {
-        await using var host = await Embedded.StartAsync(services => services.AddSingleton(this).AddAIAgent<Support>("hosted"));
+        await using var host = await Embedded.StartAsync(
+            services => services.AddSingleton(this).AddAIAgent<Support>("hosted"),
+            defaults: "0.5"
+        );
         var chat = host.Runs.Conversation(Hosted, "ada");
         afterRefund = () => [new FunctionCallContent("2", "close")];
         var first = await chat.SendAsync(new() { Prompt = "Refund me." }, "1");

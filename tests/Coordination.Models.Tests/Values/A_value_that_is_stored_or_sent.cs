@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using Coordination.Contracts;
+using Coordination.Testing;
 using Coordination.Workers;
 using Coordination.Workers.Tests;
 using Microsoft.Extensions.DependencyInjection;
@@ -101,7 +102,7 @@ public sealed class A_value_that_is_stored_or_sent
     [Fact]
     public async Task Is_only_warned_of_under_strict_replay_if_that_has_always_accepted_it()
     {
-        var step = new TestAgentContext { StrictReplay = true };
+        var step = new TestAgentContext { StrictReplay = true, StrictChecks = false };
 
         (await step.Read("box", null, _ => Task.FromResult(new Boxed(5)))).Item.ShouldBeOfType<JsonElement>();
     }
@@ -194,12 +195,15 @@ public sealed class A_value_that_is_stored_or_sent
     }
 
     private Task<Embedded> StartAsync(bool isStrict, Action<IServiceCollection>? more = null) =>
-        Embedded.StartAsync(services =>
-        {
-            (isStrict ? services.AddStrictChecks() : services).AddSingleton<ILoggerProvider>(new LogCollector(logs));
-            services.AddAgent<Places.Echo>("echo");
-            more?.Invoke(services);
-        });
+        Embedded.StartAsync(
+            services =>
+            {
+                services.AddSingleton<ILoggerProvider>(new LogCollector(logs));
+                services.AddAgent<Places.Echo>("echo");
+                more?.Invoke(services);
+            },
+            defaults: isStrict ? TestDefaults.Newest : "0.5"
+        );
 
     public sealed record Dialog(Stack<string> Topics, string? Locale = null);
 

@@ -27,7 +27,12 @@ internal sealed class Places(Embedded host, ILogger logger, bool isStrict)
         where T : class
     {
         var echo = new AgentContract<T, T>("echo");
-        var step = new TestAgentContext { Logger = logger, StrictChecks = isStrict };
+        var step = new TestAgentContext
+        {
+            Logger = logger,
+            StrictChecks = isStrict,
+            StrictReplay = isStrict,
+        };
         step.Runs["child"] = TestAgentContext.Completed("echo", new { });
         return new()
         {

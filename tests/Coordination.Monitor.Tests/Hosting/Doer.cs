@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Coordination.Workers;
 
 namespace Coordination.Monitor.Tests;
@@ -10,6 +11,9 @@ internal sealed record Job
 
     /// <summary>Runs to call: <c>part:1</c> and so on.</summary>
     public int Parts { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public decimal? Paid { get; init; }
 }
 
 internal sealed record Result

@@ -68,7 +68,7 @@ internal sealed class MonitorHost : IAsyncDisposable
             builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
         builder.Services.AddAuthentication(TestUsers.Scheme).AddScheme<AuthenticationSchemeOptions, TestUsers>(TestUsers.Scheme, null);
         builder.Services.AddAuthorization(options => options.AddPolicy(Policy, policy => policy.RequireAuthenticatedUser()));
-        builder.Services.AddCoordination(coordination => use(coordination).AddRuns(setting.Runs));
+        builder.Services.AddCoordinationDefaults(setting.Defaults).AddCoordination(coordination => use(coordination).AddRuns(setting.Runs));
         if (setting.WithAgents)
         {
             foreach (var agent in new[] { "planner", "coder", "critic" })
@@ -193,6 +193,7 @@ internal sealed class MonitorHost : IAsyncDisposable
 /// <summary>What is different from other hosts.</summary>
 internal sealed class HostSetting
 {
+    public string Defaults { get; set; } = TestDefaults.Newest;
     public bool WithAgents { get; set; } = true;
     public Action<RunsOptions>? Runs { get; set; }
     public Action<MonitorOptions>? Monitor { get; set; }

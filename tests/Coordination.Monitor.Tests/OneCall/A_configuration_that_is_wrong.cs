@@ -39,7 +39,7 @@ public sealed class A_configuration_that_is_wrong
     [InlineData("Coordination:Runs:Loop is not a known setting. Valid settings: MaxSteps", "Coordination:Runs:Loop=Warn")]
     [InlineData("Coordination:Runs:Loops is \"off\": it must be one of Warn, Hold", "Coordination:Runs:Loops=off")]
     [InlineData("Coordination:Isolate is \"no\": it must be true or false", "Coordination:Isolate=no")]
-    [InlineData("Coordination:Defaults is \"0.7\": it must be 0.5 or 0.6", "Coordination:Defaults=0.7")]
+    [InlineData("Coordination:Defaults is \"9.9\": it must be 0.5, 0.6 or 0.7", "Coordination:Defaults=9.9")]
     [InlineData("does not read COORDINATION_DEFAULTS. Rename it to Coordination:Defaults", "COORDINATION_DEFAULTS=0.6")]
     [InlineData("Coordination:File is empty", "Coordination:File=")]
     [InlineData("For a SQLite file, set Coordination:File instead", Broker, "Coordination:Database=secret.db")]

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Monitor.Tests.OneCall;
 
+[Collection<WithoutNamedDefaults>]
 public sealed class An_application_without_settings
 {
     [Theory]

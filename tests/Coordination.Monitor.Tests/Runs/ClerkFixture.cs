@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -11,11 +12,25 @@ public abstract class ClerkFixture(bool postgres) : IAsyncLifetime
     internal MonitorHost Host { get; private set; } = null!;
     internal ClerkScript Script { get; } = new();
 
-    public async ValueTask InitializeAsync()
+    public ValueTask InitializeAsync() => StartAsync(TestDefaults.Newest);
+
+    /// <summary>Starts another host of the same kind, whose program has the defaults of this release.</summary>
+    internal async Task<ClerkFixture> WithDefaultsAsync(string release)
+    {
+        ClerkFixture other = postgres ? new ClerkOnServers() : new ClerkOnSqlite();
+        await other.StartAsync(release);
+        return other;
+    }
+
+    private async ValueTask StartAsync(string defaults)
     {
         Host = await (postgres ? MonitorHost.OnServersAsync(TestContext.Current.CancellationToken, Set) : MonitorHost.EmbeddedAsync(Set));
 
-        void Set(HostSetting setting) => setting.Services = services => services.AddSingleton(Script).AddAgent<Clerk>("clerk");
+        void Set(HostSetting setting)
+        {
+            setting.Defaults = defaults;
+            setting.Services = services => services.AddSingleton(Script).AddAgent<Clerk>("clerk");
+        }
     }
 
     public async ValueTask DisposeAsync()

@@ -74,7 +74,7 @@ public sealed class When_a_transcript_has_questions
             setting.Services = all =>
                 all.AddSingleton(prompt)
                     .AddSingleton(provider.Client(WireFormat.OpenAIChat))
-                    .AddAgent<RefundAgent>("refunds", agent => agent.KeepPrompts = keepsPrompts)
+                    .AddAgent<RefundAgent>("refunds", agent => (agent.KeepPrompts, agent.StrictReplay) = (keepsPrompts, false))
         );
         var run = await host.Runs.SubmitAsync(
             Plan.Named("ticket").Step("one", "refunds", new Ticket("Refund.")),

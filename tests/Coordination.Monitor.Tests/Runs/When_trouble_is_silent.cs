@@ -6,9 +6,11 @@ using static Coordination.Monitor.Tests.Runs.ClerkFixture;
 namespace Coordination.Monitor.Tests.Runs;
 
 [Trait("req", "TRC-08")]
-public abstract class When_trouble_is_silent(ClerkFixture clerk)
+public abstract class When_trouble_is_silent(ClerkFixture shared)
 {
     private static readonly EffectTool Mail = new("mail", EffectClass.Keyed) { Scope = ["to"] };
+
+    private ClerkFixture clerk = shared;
 
     private MonitorHost Host => clerk.Host;
 
@@ -37,6 +39,7 @@ public abstract class When_trouble_is_silent(ClerkFixture clerk)
     [Fact]
     public async Task A_replay_is_marked_only_if_it_leaves_its_recorded_course()
     {
+        await using var older = clerk = await clerk.WithDefaultsAsync("0.5");
         clerk.Script.Answer = _ => ClerkScript.Says("Done");
         var clock = await TwiceAsync(
             (context, model) => context.Ask(model, [new(ChatRole.User, $"It is {TimeProvider.System.GetUtcNow():O}.")])
@@ -96,6 +99,7 @@ public abstract class When_trouble_is_silent(ClerkFixture clerk)
     [Fact]
     public async Task What_strict_checks_would_refuse_is_marked_as_a_warning()
     {
+        await using var older = clerk = await clerk.WithDefaultsAsync("0.5");
         clerk.Script.Work = (context, _) =>
         {
             context.Session.WarnOrRefuse("Something is doubtful.");

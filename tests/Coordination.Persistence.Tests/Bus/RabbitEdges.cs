@@ -136,7 +136,7 @@ public sealed class A_program_at_the_broker
         await SendAsync(host, [Message(host, "others")]);
         await Eventually.Until(() => Volatile.Read(ref heard) == 1, Deadline, "the other endpoint receives", Ct);
         var health = host.Services.GetRequiredService<HealthCheckService>();
-        var receiving = (await health.CheckHealthAsync(Ct)).Entries["receiving"];
+        var receiving = (await health.CheckHealthAsync(Ct)).Entries["coordination-receiving"];
         receiving.Status.ShouldBe(HealthStatus.Unhealthy);
         receiving.Description!.ShouldContain("The queue of endpoint effects could not be declared");
         receiving.Description!.ShouldNotContain("others");
@@ -148,7 +148,7 @@ public sealed class A_program_at_the_broker
         }
 
         await Eventually.Until(
-            async () => (await health.CheckHealthAsync(Ct)).Entries["receiving"].Status == HealthStatus.Healthy,
+            async () => (await health.CheckHealthAsync(Ct)).Entries["coordination-receiving"].Status == HealthStatus.Healthy,
             Deadline,
             "what stood in the way is gone",
             Ct

@@ -10,7 +10,7 @@ public sealed class A_failure_that_an_earlier_release_has_counted
     {
         var voters = Ballots.Voters(3);
         voters[0] = voters[0] with { VetoDomains = ["payments"] };
-        var ballot = BallotScript.Of(voters, Ballots.Policy() with { Rule = new() { SilentVeto = SilentVeto.Escalate } });
+        var ballot = BallotScript.Of(voters, Ballots.Policy() with { Rule = new() { SilentVeto = SilentVeto.Escalate } }, defaults: "0.5");
         ballot.Vote("v0", Vote.Abstain).Vote("v1", "refund").Vote("v2", "refund").Decided.ShouldBe("refund by votes");
         var hash = BallotRecord.Start;
         List<(string Text, string Hash)> lines =

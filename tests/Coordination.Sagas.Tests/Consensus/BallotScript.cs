@@ -4,6 +4,7 @@ using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
 using Coordination.Sagas.Tests.LifeCycles;
+using Coordination.Testing;
 
 namespace Coordination.Sagas.Tests.Consensus;
 
@@ -29,9 +30,14 @@ internal sealed class BallotScript
     public static BallotScript Of(int voters, BallotPolicy? policy = null, OpenBallot? message = null) =>
         Of(Ballots.Voters(voters), policy, message);
 
-    public static BallotScript Of(VoterProfile[] voters, BallotPolicy? policy = null, OpenBallot? message = null)
+    public static BallotScript Of(
+        VoterProfile[] voters,
+        BallotPolicy? policy = null,
+        OpenBallot? message = null,
+        string defaults = TestDefaults.Newest
+    )
     {
-        var (opening, problems) = Ballots.Host(policy ?? Ballots.Policy(), voters).TryOpen(message);
+        var (opening, problems) = Ballots.Host(policy ?? Ballots.Policy(), voters).TryOpen(message, defaults: defaults);
         problems.Select(problem => problem.Message).ShouldBeEmpty();
         return new BallotScript(opening!);
     }

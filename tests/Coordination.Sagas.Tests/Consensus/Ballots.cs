@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Consensus;
+using Coordination.Testing;
 
 namespace Coordination.Sagas.Tests.Consensus;
 
@@ -64,6 +65,12 @@ internal static class Ballots
     public static (BallotOpening? Opening, IReadOnlyList<Problem> Problems) TryOpen(
         this ConsensusOptions host,
         OpenBallot? message = null,
-        IReadOnlyDictionary<string, Competence>? judged = null
-    ) => new OpeningCheck(host).Check(message ?? Message, judged ?? new Dictionary<string, Competence>(), Noon);
+        IReadOnlyDictionary<string, Competence>? judged = null,
+        string defaults = TestDefaults.Newest
+    ) =>
+        new OpeningCheck(host) { IsStrict = Store.ReleaseDefaults.Find(defaults)!.StrictBallots }.Check(
+            message ?? Message,
+            judged ?? new Dictionary<string, Competence>(),
+            Noon
+        );
 }

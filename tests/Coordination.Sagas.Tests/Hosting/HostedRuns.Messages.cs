@@ -96,7 +96,8 @@ public abstract partial class HostedRuns
     [Trait("req", "RTY-13")]
     public async Task A_run_that_ends_with_its_very_first_decision_leaves_its_scope_to_others()
     {
-        await using var host = await StartAsync();
+        // Otherwise an embedded host rejects the plan, because it knows all policies.
+        await using var host = await StartAsync(runs => runs.StrictSchemas = false);
         var tooLarge = Plans.Step("a") with
         {
             Input = Plans.Json($$"""{"text":"{{new string('x', 115_000)}}"}"""),

@@ -40,8 +40,12 @@ internal sealed class RunWork
     /// <summary>The product's parts that move runs in a process.</summary>
     public static void Register(Node node, IServiceCollection services)
     {
+        var defaults = node.World.Scenario.Defaults;
+        services.UseDefaults(defaults);
         var options = new RunsOptions
         {
+            Loops = defaults.HoldLoops ? LoopPolicy.Hold : LoopPolicy.Warn,
+            StrictSchemas = defaults.StrictSchemas,
             DefaultDeadline = TimeSpan.FromSeconds(60),
             QueueAllowance = TimeSpan.FromSeconds(10),
             StopGrace = TimeSpan.FromSeconds(5),

@@ -1,3 +1,4 @@
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -8,8 +9,8 @@ namespace Coordination.TestHost.Tests.Defaults;
 public sealed class A_long_shutdown_grace
 {
     [Theory]
-    [InlineData("0.6", 30, true)]
-    [InlineData("0.6", 45, false)]
+    [InlineData(TestDefaults.Newest, 30, true)]
+    [InlineData(TestDefaults.Newest, 45, false)]
     [InlineData("0.5", 30, false)]
     public async Task Extends_the_default_shutdown_timeout_under_the_new_defaults(string defaults, int seconds, bool isExtended)
     {

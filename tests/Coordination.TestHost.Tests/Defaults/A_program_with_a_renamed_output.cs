@@ -1,4 +1,5 @@
 using Coordination.Contracts;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -21,11 +22,17 @@ public sealed class A_program_with_a_renamed_output : IDisposable
     public async Task Fails_in_the_test_host_as_it_does_in_production()
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
-        AddAgents(builder.AddCoordination(defaults: "0.6", options => options.File = Path.Combine(folder.FullName, "runs.db")));
+        AddAgents(
+            builder.AddCoordination(defaults: TestDefaults.Newest, options => options.File = Path.Combine(folder.FullName, "runs.db"))
+        );
         using var production = builder.Build();
         await production.StartAsync(Token);
         var runs = production.Services.GetRequiredService<RunClient>();
-        await using var test = await CoordinationTestHost.StartAsync(c => AddAgents(c.Services), new() { Defaults = "0.6" }, Token);
+        await using var test = await CoordinationTestHost.StartAsync(
+            c => AddAgents(c.Services),
+            new() { Defaults = TestDefaults.Newest },
+            Token
+        );
 
         var (real, tested) = (await runs.SubmitAsync(Payment, new("A-1")), await test.Runs.SubmitAsync(Payment, new("A-1")));
 
@@ -40,8 +47,8 @@ public sealed class A_program_with_a_renamed_output : IDisposable
     }
 
     [Theory]
-    [InlineData(null, false)]
-    [InlineData("0.6", true)]
+    [InlineData("0.5", false)]
+    [InlineData(TestDefaults.Newest, true)]
     public async Task Pays_in_a_test_host_without_the_defaults_or_without_strict_checks(string? defaults, bool turnsChecksOff)
     {
         await using var test = await CoordinationTestHost.StartAsync(
@@ -58,17 +65,19 @@ public sealed class A_program_with_a_renamed_output : IDisposable
     [Fact]
     public async Task Fails_in_a_unit_test_and_in_its_next_attempt_and_turn()
     {
-        var first = new TestAgentContext { Defaults = "0.6" }.InConversation();
+        var first = new TestAgentContext { Defaults = TestDefaults.Newest }.InConversation();
 
-        foreach (var context in (TestAgentContext[])[await first.NextAttemptAsync(), first.NextTurn(), new() { Defaults = "0.6" }])
+        foreach (
+            var context in (TestAgentContext[])[await first.NextAttemptAsync(), first.NextTurn(), new() { Defaults = TestDefaults.Newest }]
+        )
         {
             (await Should.ThrowAsync<PermanentFailure>(() => PayAsync(context))).Message.ShouldContain("'isFraud'");
             context.StrictReplay.ShouldBeTrue();
         }
 
         payments.ShouldBeEmpty();
-        (await PayAsync(new TestAgentContext())).ShouldBeTrue();
-        (await PayAsync(new TestAgentContext { StrictChecks = false, Defaults = "0.6" })).ShouldBeTrue();
+        (await PayAsync(new TestAgentContext { Defaults = "0.5" })).ShouldBeTrue();
+        (await PayAsync(new TestAgentContext { StrictChecks = false, Defaults = TestDefaults.Newest })).ShouldBeTrue();
 
         Task<bool> PayAsync(TestAgentContext context)
         {

@@ -1,6 +1,8 @@
 using Coordination.Client;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
+using Coordination.Testing;
+using Coordination.Tests;
 using Coordination.Workers;
 using MassTransit;
 using Microsoft.Extensions.Configuration;
@@ -12,6 +14,7 @@ using Npgsql;
 
 namespace Coordination.TestHost.Tests.Defaults;
 
+[Collection<WithoutNamedDefaults>]
 public sealed class An_older_entry_point
 {
     private const string Database = "Host=db.invalid;Username=shop";
@@ -20,7 +23,7 @@ public sealed class An_older_entry_point
     [InlineData(null, false)]
     [InlineData("", false)]
     [InlineData("0.5", false)]
-    [InlineData("0.6", true)]
+    [InlineData(TestDefaults.Newest, true)]
     [InlineData(" 0.6\r", true)]
     public void Has_every_safe_option_on_only_with_the_setting(string? setting, bool isSafe)
     {
@@ -38,7 +41,7 @@ public sealed class An_older_entry_point
     public void Lets_explicit_options_override_the_defaults()
     {
         using var host = Build(
-            "0.6",
+            TestDefaults.Newest,
             c =>
                 c.Isolate(enabled: false)
                     .AddRuns(runs => (runs.Loops, runs.StrictSchemas) = (LoopPolicy.Warn, false))
@@ -56,7 +59,7 @@ public sealed class An_older_entry_point
     {
         await using var released = new ServiceCollection().AddCoordinationClient(Database).BuildServiceProvider();
         await using var safe = new ServiceCollection()
-            .AddCoordinationDefaults("0.6")
+            .AddCoordinationDefaults(TestDefaults.Newest)
             .AddCoordinationClient(Database)
             .BuildServiceProvider();
 
@@ -68,10 +71,14 @@ public sealed class An_older_entry_point
     public void Refuses_defaults_that_are_unknown_or_named_too_late()
     {
         Should.Throw<InvalidOperationException>(() => Build("0,6", _ => { })).Message.ShouldContain("Coordination:Defaults is \"0,6\"");
-        Should.Throw<ArgumentException>(() => new ServiceCollection().AddCoordinationDefaults("0.7")).Message.ShouldContain("0.5 or 0.6");
-        Should.Throw<ArgumentException>(() => new TestAgentContext { Defaults = "latest" }).Message.ShouldContain("0.5 or 0.6");
         Should
-            .Throw<InvalidOperationException>(() => new ServiceCollection().AddCoordinationClient(Database).AddCoordinationDefaults("0.6"))
+            .Throw<ArgumentException>(() => new ServiceCollection().AddCoordinationDefaults("9.9"))
+            .Message.ShouldContain("0.5, 0.6 or 0.7");
+        Should.Throw<ArgumentException>(() => new TestAgentContext { Defaults = "latest" }).Message.ShouldContain("0.5, 0.6 or 0.7");
+        Should
+            .Throw<InvalidOperationException>(() =>
+                new ServiceCollection().AddCoordinationClient(Database).AddCoordinationDefaults(TestDefaults.Newest)
+            )
             .Message.ShouldContain("before the other calls");
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Coordination.Contracts;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -18,7 +19,7 @@ public sealed class Ordinary_code
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Theory, InlineData(null, RunInfo.Failed), InlineData("0.6", RunInfo.Completed)]
+    [Theory, InlineData("0.5", RunInfo.Failed), InlineData(TestDefaults.Newest, RunInfo.Completed)]
     public async Task Handles_a_certain_failure_by_catching_it_under_the_new_defaults(string? defaults, string status)
     {
         var run = await RunAsync(context => CardOrWalletAsync(context, new PermanentFailure("Declined.")), defaults);
@@ -108,7 +109,7 @@ public sealed class Ordinary_code
         calls.ShouldBe(["seats"]);
     }
 
-    [Theory, InlineData(null, RunInfo.Failed), InlineData("0.6", RunInfo.Completed)]
+    [Theory, InlineData("0.5", RunInfo.Failed), InlineData(TestDefaults.Newest, RunInfo.Completed)]
     public async Task Is_retried_after_an_unknown_error_of_a_read_that_it_does_not_catch(string? defaults, string status) =>
         (
             await RunAsync(context => context.Read("seats", null, _ => Call("seats", calls.IsEmpty ? new SoldOut(0) : null)), defaults)
@@ -151,11 +152,11 @@ public sealed class Ordinary_code
     }
 
     [Theory]
-    [InlineData(null, "nothing", RunInfo.Completed, 1)]
-    [InlineData("0.6", "nothing", RunInfo.Failed, 1)]
-    [InlineData("0.6", "other arguments", RunInfo.Failed, 1)]
-    [InlineData("0.6", "a key", RunInfo.Completed, 3)]
-    [InlineData("0.6", "once", RunInfo.Completed, 1)]
+    [InlineData("0.5", "nothing", RunInfo.Completed, 1)]
+    [InlineData(TestDefaults.Newest, "nothing", RunInfo.Failed, 1)]
+    [InlineData(TestDefaults.Newest, "other arguments", RunInfo.Failed, 1)]
+    [InlineData(TestDefaults.Newest, "a key", RunInfo.Completed, 3)]
+    [InlineData(TestDefaults.Newest, "once", RunInfo.Completed, 1)]
     public async Task That_pays_in_a_loop_must_say_what_it_means(string? defaults, string says, string status, int payments)
     {
         var run = await RunAsync(
@@ -180,8 +181,12 @@ public sealed class Ordinary_code
     }
 
     [Theory]
-    [InlineData(null, "POST", true), InlineData(null, "GET", false), InlineData(null, null, false)]
-    [InlineData("0.6", "POST", true), InlineData("0.6", "GET", true), InlineData("0.6", null, false)]
+    [InlineData("0.5", "POST", true), InlineData("0.5", "GET", false), InlineData("0.5", null, false)]
+    [
+        InlineData(TestDefaults.Newest, "POST", true),
+        InlineData(TestDefaults.Newest, "GET", true),
+        InlineData(TestDefaults.Newest, null, false)
+    ]
     public async Task Is_in_doubt_after_a_refusal_that_follows_another_request(string? defaults, string? earlier, bool isInDoubt)
     {
         using var client = new HttpClient(new EffectHttpHandler(new Service())) { BaseAddress = new Uri("http://service.invalid") };
@@ -209,7 +214,7 @@ public sealed class Ordinary_code
         end.ShouldBeOfType(isInDoubt ? typeof(InputRequiredException) : typeof(EffectFailure));
     }
 
-    private static async Task<RunInfo> RunAsync(Code code, string? defaults = "0.6")
+    private static async Task<RunInfo> RunAsync(Code code, string? defaults = TestDefaults.Newest)
     {
         await using var test = await CoordinationTestHost.StartAsync(
             c => c.Services.AddSingleton(code).AddAgent<Shopkeeper>(Shop),

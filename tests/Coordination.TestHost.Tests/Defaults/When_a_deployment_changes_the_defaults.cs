@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using Coordination.Contracts;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
@@ -19,14 +20,15 @@ public sealed class When_a_deployment_changes_the_defaults : IDisposable
     public void Dispose() => folder.Delete(recursive: true);
 
     [Theory]
-    [InlineData(null, "0.6", null, false)]
-    [InlineData("0.6", null, null, true)]
-    [InlineData("0.6", "0.6", null, true)]
-    [InlineData("0.6", "0.6", false, false)]
-    [InlineData(null, null, true, true)]
+    [InlineData("0.5", TestDefaults.Newest, null, false)]
+    [InlineData(TestDefaults.Newest, "0.5", null, true)]
+    [InlineData("0.6", TestDefaults.Newest, null, true)]
+    [InlineData(TestDefaults.Newest, TestDefaults.Newest, null, true)]
+    [InlineData(TestDefaults.Newest, TestDefaults.Newest, false, false)]
+    [InlineData("0.5", "0.5", true, true)]
     public async Task A_step_replays_as_strictly_as_when_it_began_unless_an_option_says_otherwise(
-        string? before,
-        string? after,
+        string before,
+        string after,
         bool? strictReplay,
         bool isHeld
     )
@@ -46,9 +48,9 @@ public sealed class When_a_deployment_changes_the_defaults : IDisposable
     public async Task An_input_that_the_new_defaults_refuse_fails_only_a_step_that_begins_afterwards()
     {
         var invalid = new Order(new Line(Cents: -5));
-        var waiting = await BeginAsync(defaults: null, invalid);
+        var waiting = await BeginAsync("0.5", invalid);
 
-        await using var test = await StartAsync("0.6", new Build("first"));
+        await using var test = await StartAsync(TestDefaults.Newest, new Build("first"));
         await test.AnswerAsync(waiting, "close", true, Token);
 
         (await test.RunToEndAsync(waiting, Token)).Status.ShouldBe(RunInfo.Completed);
@@ -59,11 +61,11 @@ public sealed class When_a_deployment_changes_the_defaults : IDisposable
     public async Task A_worker_that_does_not_know_a_step_s_defaults_leaves_it_alone()
     {
         // This definition makes the journal that a later release would write.
-        const string Later = "payer.v1~defaults-0.7";
+        const string Later = "payer.v1~defaults-9.9";
         Guid run;
         await using (
             var later = await StartAsync(
-                defaults: null,
+                "0.5",
                 services => services.AddSingleton(new Build("first")).AddAgent<Payer>("payer", agent => agent.Definition = Later)
             )
         )
@@ -73,7 +75,7 @@ public sealed class When_a_deployment_changes_the_defaults : IDisposable
         }
 
         var build = new Build("first");
-        await using var test = await StartAsync("0.6", build);
+        await using var test = await StartAsync(TestDefaults.Newest, build);
         await test.AnswerAsync(run, "close", true, Token);
 
         (await Should.ThrowAsync<InvalidOperationException>(test.RunToEndAsync(run, Token))).Message.ShouldContain(Later);
@@ -81,10 +83,11 @@ public sealed class When_a_deployment_changes_the_defaults : IDisposable
     }
 
     [Theory]
-    [InlineData(null, "payer.v1~history")]
+    [InlineData("0.5", "payer.v1~history")]
     [InlineData("0.6", "payer.v1~defaults-0.6~history")]
+    [InlineData("0.7", "payer.v1~defaults-0.7~history")]
     public async Task The_first_record_of_a_step_names_new_defaults_in_a_way_that_earlier_releases_respect(
-        string? defaults,
+        string defaults,
         string definition
     )
     {
@@ -97,10 +100,10 @@ public sealed class When_a_deployment_changes_the_defaults : IDisposable
     }
 
     [Theory]
-    [InlineData(null, "0.6", StepOutcome.Diverges)]
+    [InlineData("0.5", TestDefaults.Newest, StepOutcome.Diverges)]
     [InlineData("0.6", "0.5", StepOutcome.Held)]
     public async Task The_deployment_check_and_an_offline_replay_use_the_defaults_of_the_step(
-        string? before,
+        string before,
         string after,
         StepOutcome outcome
     )
@@ -126,7 +129,7 @@ public sealed class When_a_deployment_changes_the_defaults : IDisposable
             Directory.GetFiles(exported, $"*{step.RunId}*", SearchOption.AllDirectories).Single(),
             "pay"
         );
-        offline.Defaults.ShouldBe(before ?? "0.5");
+        offline.Defaults.ShouldBe(before);
         await Should.ThrowAsync<InputRequiredException>(offline.ReplayAsync(new Payer(new Build("first")), Token));
     }
 
@@ -134,7 +137,7 @@ public sealed class When_a_deployment_changes_the_defaults : IDisposable
         test.Runs.SubmitAsync(Plan.Named("order").Step("pay", "payer", order).Build(), cancellationToken: Token);
 
     /// <summary>Starts a run, and stops the host when the step has paid and waits for an answer.</summary>
-    private async Task<Guid> BeginAsync(string? defaults, Order order)
+    private async Task<Guid> BeginAsync(string defaults, Order order)
     {
         await using var test = await StartAsync(defaults, new Build("first"));
         var run = await SubmitAsync(test, order);
@@ -143,7 +146,7 @@ public sealed class When_a_deployment_changes_the_defaults : IDisposable
         return run;
     }
 
-    private Task<CoordinationTestHost> StartAsync(string? defaults, Build build, bool? strictReplay = null) =>
+    private Task<CoordinationTestHost> StartAsync(string defaults, Build build, bool? strictReplay = null) =>
         StartAsync(
             defaults,
             services =>
@@ -153,7 +156,7 @@ public sealed class When_a_deployment_changes_the_defaults : IDisposable
             replays: build.Tool == "first"
         );
 
-    private Task<CoordinationTestHost> StartAsync(string? defaults, Action<IServiceCollection> agents, bool replays = false) =>
+    private Task<CoordinationTestHost> StartAsync(string defaults, Action<IServiceCollection> agents, bool replays = false) =>
         CoordinationTestHost.StartOnAsync(
             database,
             c => agents(c.Services),

@@ -35,7 +35,7 @@ public sealed class When_a_build_changes_types : IDisposable
         var report = await DeploymentCheck.RunAsync(folder, Build<Total, Amount>(isNew: true), cancellationToken);
         Expect("wired", StepOutcome.Fails, "has no member 'cents'");
         Expect("optional", StepOutcome.Diverges, "/note");
-        Expect("child", StepOutcome.Diverges, "/note");
+        Expect("child", StepOutcome.Fails, "'note'");
         Expect("message", StepOutcome.Diverges, "/note");
         Expect("required", StepOutcome.Held, "sum");
         Expect("answer", StepOutcome.AsksPersonAgain, "another type");

@@ -42,7 +42,7 @@ public sealed class When_a_build_is_checked : IDisposable
         var build = new Build(Change.None);
         var report = await DeploymentCheck.RunAsync(
             folder,
-            services => services.AddCoordinationDefaults("0.6").AddRefunds(build),
+            services => services.AddCoordinationDefaults("0.7").AddRefunds(build),
             cancellationToken
         );
         report.ThrowIfUnsafe();

@@ -1,3 +1,4 @@
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -12,7 +13,7 @@ public sealed class When_an_operator_repeats_a_compensation
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Theory, InlineData(null), InlineData("0.6")]
+    [Theory, InlineData("0.5"), InlineData(TestDefaults.Newest)]
     public async Task A_declared_fallback_is_not_followed_by_the_call_that_it_has_replaced(string? defaults)
     {
         var run = await UndoAsync(
@@ -37,7 +38,7 @@ public sealed class When_an_operator_repeats_a_compensation
         run.NotCompensated.ShouldBeEmpty();
     }
 
-    [Theory, InlineData(null), InlineData("0.6")]
+    [Theory, InlineData("0.5"), InlineData(TestDefaults.Newest)]
     public async Task An_undeclared_one_puts_that_call_in_doubt(string? defaults)
     {
         var run = await UndoAsync(
@@ -60,7 +61,7 @@ public sealed class When_an_operator_repeats_a_compensation
         run.StandingActs.ShouldContain("pay: reverse@1 (in doubt, as a reversal)");
     }
 
-    [Theory, InlineData(null), InlineData("0.6")]
+    [Theory, InlineData("0.5"), InlineData(TestDefaults.Newest)]
     public async Task A_failure_that_the_agent_has_replaced_with_its_own_is_repeated(string? defaults)
     {
         var run = await UndoAsync(
@@ -83,7 +84,7 @@ public sealed class When_an_operator_repeats_a_compensation
         run.NotCompensated.Concat(run.StandingActs).ShouldBeEmpty();
     }
 
-    [Theory, InlineData(null), InlineData("0.6")]
+    [Theory, InlineData("0.5"), InlineData(TestDefaults.Newest)]
     public async Task An_undeclared_fallback_that_has_failed_halfway_puts_the_first_call_in_doubt(string? defaults)
     {
         var run = await UndoAsync(
@@ -106,7 +107,7 @@ public sealed class When_an_operator_repeats_a_compensation
         run.StandingActs.ShouldContain("pay: reverse@1 (in doubt, as a reversal)");
     }
 
-    [Theory, InlineData(null), InlineData("0.6")]
+    [Theory, InlineData("0.5"), InlineData(TestDefaults.Newest)]
     public async Task A_child_run_that_has_acted_before_it_failed_is_not_replaced(string? defaults)
     {
         var run = await UndoAsync(defaults, context => context.CallAsync<string>("back", "halves", new Order(false)));

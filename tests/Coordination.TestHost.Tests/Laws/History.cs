@@ -1,3 +1,5 @@
+using Coordination.Testing;
+
 namespace Coordination.TestHost.Tests.Laws;
 
 /// <summary>What happens to the requests of one customer.</summary>
@@ -13,7 +15,7 @@ internal sealed record History(int Seed, TimeSpan KeepConversations, IReadOnlyLi
     public bool UsesHttp { get; init; }
 
     /// <summary>The release whose defaults its installation has.</summary>
-    public string Defaults => Seed % 2 == 0 ? "0.5" : "0.6";
+    public string Defaults => TestDefaults.OfSeed(Seed);
 
     /// <summary>Removes and simplifies operations for as long as the history breaks the same law.</summary>
     public static async Task<Trial> ShrinkAsync(Trial failed, Func<History, Task<Trial>> runAsync)

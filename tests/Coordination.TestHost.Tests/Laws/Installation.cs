@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Coordination.Operations;
 using Coordination.Sagas.Runs;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -21,7 +22,7 @@ internal abstract class Installation : IAsyncDisposable
     public Channel KeepsAnswers { get; protected init; } = Channel.Hosted;
 
     /// <inheritdoc cref="History.Defaults"/>
-    public string Defaults { get; protected init; } = "0.5";
+    public string Defaults { get; protected init; } = TestDefaults.Newest;
 
     /// <summary>The application's client.</summary>
     public abstract RunClient Runs { get; }

@@ -17,7 +17,7 @@ public class RefundTests
         var payments = Path.GetTempFileName();
         await using var test = await Coordination.TestHost.CoordinationTestHost.StartAsync(
             c => c.Services.AddRefunds(new Bank(payments)),
-            new() { Defaults = "0.6" }
+            new() { Defaults = "0.7" }
         );
         var run = await test.Runs.SubmitAsync(Agents.Refund, new Complaint("A-1", "Refund 2500 cents."));
 

@@ -24,7 +24,7 @@ public sealed class The_page_about_testing
     [Fact]
     public async Task A_small_refund_is_paid_at_once()
     {
-        await using var test = await CoordinationTestHost.StartAsync(AddAgents, new() { Defaults = "0.6" });
+        await using var test = await CoordinationTestHost.StartAsync(AddAgents, new() { Defaults = "0.7" });
         var run = await test.Runs.SubmitAsync(refund, new Order(900));
         (await test.RunToEndAsync(run)).Value.ShouldBe(900);
         bank.Keys.Count.ShouldBe(1);
@@ -33,7 +33,7 @@ public sealed class The_page_about_testing
     [Fact]
     public async Task A_declined_payment_fails_the_run()
     {
-        await using var test = await CoordinationTestHost.StartAsync(AddAgents, new() { Defaults = "0.6" });
+        await using var test = await CoordinationTestHost.StartAsync(AddAgents, new() { Defaults = "0.7" });
 
         bank.Declines = true;
         var run = await test.Runs.SubmitAsync(refund, new Order(900));
@@ -45,7 +45,7 @@ public sealed class The_page_about_testing
     [Fact]
     public async Task A_large_refund_is_paid_after_its_approval()
     {
-        await using var test = await CoordinationTestHost.StartAsync(AddAgents, new() { Defaults = "0.6" });
+        await using var test = await CoordinationTestHost.StartAsync(AddAgents, new() { Defaults = "0.7" });
 
         var run = await test.Runs.SubmitAsync(refund, new Order(4_900));
         await test.AnswerAsync(run, "approve", true);
@@ -55,7 +55,7 @@ public sealed class The_page_about_testing
     [Fact]
     public async Task A_lost_response_repeats_the_payment_with_its_key()
     {
-        await using var test = await CoordinationTestHost.StartAsync(AddAgents, new() { Defaults = "0.6" });
+        await using var test = await CoordinationTestHost.StartAsync(AddAgents, new() { Defaults = "0.7" });
 
         bank.ThrowOnceAfterPaying = new IOException("The connection is lost.");
         await test.RunToEndAsync(await test.Runs.SubmitAsync(refund, new Order(900)));
@@ -67,7 +67,7 @@ public sealed class The_page_about_testing
     {
         await using var test = await CoordinationTestHost.StartAsync(
             c => c.Services.AddSingleton<IChatClient>(_ => new FakeModel("We are sorry.")).AddAgent<Replier>(reply),
-            new() { Defaults = "0.6" }
+            new() { Defaults = "0.7" }
         );
         var run = await test.Runs.SubmitAsync(reply, new Ticket("It broke."));
         (await test.RunToEndAsync(run)).Value.ShouldBe("We are sorry.");
@@ -85,7 +85,7 @@ public sealed class The_page_about_testing
                 c.Services.AddAgent<Reviewer>(review);
                 c.Services.AddVoter<AlwaysPay>("budget").AddVoter<AlwaysPay>("fraud").AddVoter<AlwaysPay>("safety");
             },
-            new() { Defaults = "0.6" }
+            new() { Defaults = "0.7" }
         );
         var run = await test.Runs.SubmitAsync(review, new Order(900));
         (await test.RunToEndAsync(run)).Value.ShouldBeTrue();

@@ -1,4 +1,5 @@
 using Coordination.Contracts;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -13,31 +14,31 @@ public sealed class When_a_caller_has_other_defaults
     [Theory, InlineData(false), InlineData(true)]
     public async Task The_agent_gets_the_callers_values_at_every_depth(bool asChildRun)
     {
-        await using var test = await StartAsync(defaults: null);
-        var asked = new Asked([new(1), new(2, "GBP")]);
+        await using var test = await StartAsync(TestDefaults.Newest);
+        var asked = new Asked([new(1), new(2, "GBP")], Fee: 1);
 
         var run = await test.Runs.SubmitAsync(asChildRun ? new AgentContract<Asked, string>("caller") : Payment, asked);
 
         (await test.RunToEndAsync(run)).Value.ShouldBe("1 EUR, 2 GBP, False, caller");
     }
 
-    [Theory, InlineData(null), InlineData("0.6")]
-    public async Task A_null_that_the_agent_cannot_hold_fails_the_step_under_the_new_defaults(string? defaults)
+    [Theory, InlineData("0.5"), InlineData(TestDefaults.Newest)]
+    public async Task A_null_that_the_agent_cannot_hold_fails_the_step_under_the_new_defaults(string defaults)
     {
         await using var test = await StartAsync(defaults);
 
         var run = await test.RunToEndAsync((await test.Runs.SubmitAsync(Payment, new([]))).RunId);
 
-        run.Status.ShouldBe(defaults is null ? RunInfo.Completed : RunInfo.Failed);
+        run.Status.ShouldBe(defaults == "0.5" ? RunInfo.Completed : RunInfo.Failed);
         (run.Detail ?? "fee").ShouldContain("fee");
     }
 
     [Fact]
     public async Task A_wired_step_gets_the_callers_initializers_unless_they_compute_with_a_wired_value()
     {
-        await using var test = await StartAsync(defaults: null);
+        await using var test = await StartAsync(TestDefaults.Newest);
         var plan = Plan.Named("wired");
-        var first = plan.AddStep("first", Payment, new Asked([]));
+        var first = plan.AddStep("first", Payment, new Asked([], Fee: 1));
         plan.AddStep("plain", new AgentContract<Initialized, string>("payer"), () => new(Array.Empty<AskedLine>(), first.Output));
         plan.AddStep("computed", new AgentContract<Computed, string>("payer"), () => new(Array.Empty<AskedLine>(), first.Output));
 
@@ -46,7 +47,7 @@ public sealed class When_a_caller_has_other_defaults
         (run.Outputs["plain"].GetString()![..7], run.Outputs["computed"].GetString()![..6]).ShouldBe((", False", ", True"));
     }
 
-    private static Task<CoordinationTestHost> StartAsync(string? defaults) =>
+    private static Task<CoordinationTestHost> StartAsync(string defaults) =>
         CoordinationTestHost.StartAsync(
             c => c.Services.AddAgent<Payer>("payer").AddAgent<Caller>("caller"),
             new() { Defaults = defaults },

@@ -1,4 +1,5 @@
 using Coordination.TestHost.Tests.Hosting;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -12,7 +13,7 @@ public sealed class A_ballot_under_a_budget
     [Fact]
     public async Task Fails_once_a_strict_budget_is_used_up()
     {
-        await using var board = await StartAsync("0.6");
+        await using var board = await StartAsync(TestDefaults.Newest);
 
         var run = await board.Test.SubmitAsync("3", plan => plan.Budget(tokens: 4_000, whenUsedUp: BudgetMode.Fail, strict: true));
 
@@ -24,7 +25,7 @@ public sealed class A_ballot_under_a_budget
     [Theory, InlineData(false), InlineData(true)]
     public async Task Is_held_until_the_budget_is_raised_or_the_run_is_cancelled(bool isCancelled)
     {
-        await using var board = await StartAsync("0.6");
+        await using var board = await StartAsync(TestDefaults.Newest);
         var (test, budgets) = (board.Test, board.Test.Services.GetRequiredService<BudgetClient>());
         // The deadline is the run's next check of the ballot, and the raise must not bring it forward.
         var run = await test.SubmitAsync("3", plan => plan.Within(TimeSpan.FromMinutes(3.5)).Budget(tokens: 4_000, strict: true));
@@ -44,7 +45,7 @@ public sealed class A_ballot_under_a_budget
     [Fact]
     public async Task Fails_once_the_strict_budget_of_a_voter_is_used_up()
     {
-        await using var board = await StartAsync("0.6");
+        await using var board = await StartAsync(TestDefaults.Newest);
         await board.Test.AdvanceAsync(TimeSpan.Zero, Token);
         var budgets = board.Test.Services.GetRequiredService<BudgetClient>();
         await budgets.SetAsync(
@@ -62,7 +63,7 @@ public sealed class A_ballot_under_a_budget
         end.Detail!.ShouldContain("Budget agent:v0/month cannot pay for another ballot");
     }
 
-    [Theory, InlineData("0.5", true), InlineData("0.6", false)]
+    [Theory, InlineData("0.5", true), InlineData(TestDefaults.Newest, false)]
     public async Task Is_opened_under_the_old_defaults_and_under_a_budget_that_is_not_strict(string defaults, bool strict)
     {
         await using var board = await StartAsync(defaults);
@@ -75,7 +76,7 @@ public sealed class A_ballot_under_a_budget
     [Fact]
     public async Task Is_opened_in_a_compensation()
     {
-        await using var board = await StartAsync("0.6");
+        await using var board = await StartAsync(TestDefaults.Newest);
         var plan = Plan.Named("payout")
             .Budget(tokens: 4_000, whenUsedUp: BudgetMode.Fail, strict: true)
             .Step("first", "reverser", new Job("2"), compensateWith: "reverser")

@@ -1,4 +1,5 @@
 using Coordination.TestHost.Tests.Hosting;
+using Coordination.Testing;
 
 namespace Coordination.TestHost.Tests.Votes;
 
@@ -9,7 +10,7 @@ public sealed class A_vote_that_goes_to_people
     [Fact]
     public async Task Is_answered_by_its_name_in_a_test()
     {
-        await using var board = await Board.StartAsync("0.6", [Board.Policy], ReviewAsync);
+        await using var board = await Board.StartAsync(TestDefaults.Newest, [Board.Policy], ReviewAsync);
         var run = await board.Test.SubmitAsync("Pay Deny Review");
 
         await Should.ThrowAsync<InvalidOperationException>(board.Test.AnswerAsync(run, "other", Verdict.Deny, Token));

@@ -12,7 +12,7 @@ public sealed class A_voter_that_fails
 {
     private static CancellationToken Token => Board.Token;
 
-    [Theory, InlineData("0.5"), InlineData("0.6"), Trait("kind", "counterexample")]
+    [Theory, InlineData("0.5"), InlineData(TestDefaults.Newest), Trait("kind", "counterexample")]
     public async Task Allows_nothing_that_its_silence_would_not_allow(string defaults)
     {
         var random = new Random(TestSeed.First(112));
@@ -43,7 +43,7 @@ public sealed class A_voter_that_fails
                 allowed++;
                 ballot.Option.ShouldBe(WithSilent(record[0].Opening!, subject, failing).Option, story);
             }
-            if (defaults == "0.6" && failing is "v0" or "v1")
+            if (defaults == TestDefaults.Newest && failing is "v0" or "v1")
                 ballot.Status.ShouldBe("people", story);
         }
         allowed.ShouldBeGreaterThan(4);
@@ -52,7 +52,7 @@ public sealed class A_voter_that_fails
     [Theory, InlineData("html Pay Pay"), InlineData("Pay 400 Pay"), InlineData("caught Pay Pay"), InlineData("lowercase Pay Pay")]
     public async Task With_a_veto_or_expertise_sends_the_ballot_to_people_at_once(string subject)
     {
-        await using var board = await Board.StartAsync("0.6", [Board.Policy with { OnNoQuorum = Fallback.SafeOption }]);
+        await using var board = await Board.StartAsync(TestDefaults.Newest, [Board.Policy with { OnNoQuorum = Fallback.SafeOption }]);
         var id = await board.OpenAsync(subject);
 
         await board.Test.AdvanceAsync(TimeSpan.Zero, Token);
@@ -70,7 +70,7 @@ public sealed class A_voter_that_fails
     [Theory, InlineData("hangs Pay Pay"), InlineData("Pay hangs Pay")]
     public async Task Without_a_word_sends_the_ballot_to_people_if_it_has_a_veto_or_expertise(string subject)
     {
-        await using var board = await Board.StartAsync("0.6", [Board.Policy with { Deadline = TimeSpan.FromSeconds(2) }]);
+        await using var board = await Board.StartAsync(TestDefaults.Newest, [Board.Policy with { Deadline = TimeSpan.FromSeconds(2) }]);
 
         (await board.HoldAsync(subject)).Status.ShouldBe("people");
     }
@@ -79,7 +79,7 @@ public sealed class A_voter_that_fails
     public async Task With_a_veto_and_no_worker_gets_its_extension_before_people_decide()
     {
         var policy = Board.Policy with { OnNoQuorum = Fallback.ExtendThenSafeOption };
-        await using var board = await Board.StartAsync("0.6", [policy]);
+        await using var board = await Board.StartAsync(TestDefaults.Newest, [policy]);
         var opening = (await board.RecordAsync((await board.HoldAsync("Pay Pay Pay")).BallotId))[0].Opening!;
 
         var ballot = WithSilent(opening, "Pay Pay Pay", "v0");

@@ -1,3 +1,5 @@
+using Coordination.Testing;
+
 namespace Coordination.TestHost.Tests.Votes;
 
 public sealed class An_answer_to_a_ballot
@@ -9,7 +11,7 @@ public sealed class An_answer_to_a_ballot
     [Fact]
     public async Task That_reports_another_outcome_than_before_is_refused()
     {
-        await using var board = await Board.StartAsync("0.6", [Board.Policy]);
+        await using var board = await Board.StartAsync(TestDefaults.Newest, [Board.Policy]);
         var id = (await board.HoldAsync("Pay Pay Pay")).BallotId;
         await ReportAsync("Pay");
         await board.Test.AdvanceAsync(TimeSpan.Zero, Board.Token);
@@ -48,7 +50,7 @@ public sealed class An_answer_to_a_ballot
     [Fact]
     public async Task That_loses_a_race_is_refused()
     {
-        await using var board = await Board.StartAsync("0.6", [Board.Policy]);
+        await using var board = await Board.StartAsync(TestDefaults.Newest, [Board.Policy]);
         var id = (await board.HoldAsync(Split)).BallotId;
 
         var answers = Enum.GetNames<Verdict>()
@@ -66,7 +68,10 @@ public sealed class An_answer_to_a_ballot
     [Fact]
     public async Task After_the_time_of_people_is_refused()
     {
-        await using var board = await Board.StartAsync("0.6", [Board.Policy with { PeopleDeadline = TimeSpan.FromSeconds(30) }]);
+        await using var board = await Board.StartAsync(
+            TestDefaults.Newest,
+            [Board.Policy with { PeopleDeadline = TimeSpan.FromSeconds(30) }]
+        );
         var id = (await board.HoldAsync(Split)).BallotId;
 
         await RefusedAsync<InvalidOperationException>(

@@ -1,4 +1,5 @@
 using Coordination.TestHost.Tests.Hosting;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -15,7 +16,7 @@ public sealed class The_inbox_of_people
     [Fact]
     public async Task Leads_a_caller_through_the_ballots_and_questions_of_a_tree()
     {
-        await using var board = await Board.StartAsync("0.6", [Board.Policy], VoteAndAskAsync);
+        await using var board = await Board.StartAsync(TestDefaults.Newest, [Board.Policy], VoteAndAskAsync);
         var inbox = board.Test.Services.GetRequiredService<PeopleInbox>();
         var run = await board.Test.SubmitAsync("parent");
         List<string> shown = [];
@@ -43,7 +44,7 @@ public sealed class The_inbox_of_people
     [Fact]
     public async Task Lists_a_tree_or_everything_and_leaves_the_released_calls_unchanged()
     {
-        await using var board = await Board.StartAsync("0.6", [Board.Policy], VoteAndAskAsync);
+        await using var board = await Board.StartAsync(TestDefaults.Newest, [Board.Policy], VoteAndAskAsync);
         var inbox = board.Test.Services.GetRequiredService<PeopleInbox>();
         var (run, alone) = (await board.Test.SubmitAsync("parent"), await board.OpenAsync(Split));
         await board.Test.AdvanceAsync(TimeSpan.FromSeconds(5), Token);
@@ -58,7 +59,7 @@ public sealed class The_inbox_of_people
     [Fact]
     public async Task Refuses_an_answer_to_a_question_that_does_not_count()
     {
-        await using var board = await Board.StartAsync("0.6", [Board.Policy], VoteAndAskAsync);
+        await using var board = await Board.StartAsync(TestDefaults.Newest, [Board.Policy], VoteAndAskAsync);
         var inbox = board.Test.Services.GetRequiredService<PeopleInbox>();
         var (answered, cancelled) = (await board.Test.SubmitAsync("Pay Pay Pay"), await board.Test.SubmitAsync("Pay Pay Pay"));
         var (first, second) = (

@@ -1,4 +1,5 @@
 using Coordination.Sagas.Consensus;
+using Coordination.Testing;
 
 namespace Coordination.TestHost.Tests.Votes;
 
@@ -13,7 +14,7 @@ public sealed class Voters_that_share_a_model
     [Fact]
     public async Task Do_not_meet_the_diversity_so_a_person_decides()
     {
-        await using var board = await Board.StartAsync("0.6", [Diverse]);
+        await using var board = await Board.StartAsync(TestDefaults.Newest, [Diverse]);
 
         var ballot = await board.HoldAsync("Pay@gpt-4o Pay@openai/GPT-4o Pay@gpt-4o-2024-08-06");
 
@@ -26,7 +27,11 @@ public sealed class Voters_that_share_a_model
     }
 
     [Theory]
-    [InlineData("0.6", "Pay@one Pay@one Pay@other"), InlineData("0.6", "Pay Pay Pay"), InlineData("0.5", "Pay@one Pay@one Pay@one")]
+    [
+        InlineData(TestDefaults.Newest, "Pay@one Pay@one Pay@other"),
+        InlineData(TestDefaults.Newest, "Pay Pay Pay"),
+        InlineData("0.5", "Pay@one Pay@one Pay@one")
+    ]
     public async Task Decide_with_another_model_with_an_unnamed_one_and_under_the_old_defaults(string defaults, string subject)
     {
         await using var board = await Board.StartAsync(defaults, [Diverse]);
@@ -37,7 +42,7 @@ public sealed class Voters_that_share_a_model
     [Fact]
     public async Task Gain_nothing_from_another_model_that_votes_against_them()
     {
-        await using var board = await Board.StartAsync("0.6", [Diverse]);
+        await using var board = await Board.StartAsync(TestDefaults.Newest, [Diverse]);
 
         (await board.HoldAsync("Pay@one Pay@one Deny@other")).Status.ShouldBe("people");
     }

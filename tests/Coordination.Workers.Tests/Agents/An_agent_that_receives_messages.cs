@@ -54,7 +54,7 @@ public sealed class An_agent_that_receives_messages
     [Fact]
     public async Task Replays_them_although_its_other_calls_have_changed_and_then_checks_again()
     {
-        var context = new TestAgentContext();
+        var context = new TestAgentContext { Defaults = "0.5" };
         (await TurnAsync(context)).ShouldBeNull();
         context.Send("chat", "one");
         (await TurnAsync(context)).ShouldBe("one");
@@ -74,7 +74,7 @@ public sealed class An_agent_that_receives_messages
     [Fact]
     public async Task Gives_each_parallel_branch_its_own_messages_again_whichever_is_faster()
     {
-        var context = new TestAgentContext();
+        var context = new TestAgentContext { Defaults = "0.5" };
         foreach (var payload in (string[])["1", "2", "3", "4", "5"])
             context.Send("chat", payload);
         (await BranchAsync(context, "a", 2), await BranchAsync(context, "b", 2)).ShouldBe(("12", "34"));

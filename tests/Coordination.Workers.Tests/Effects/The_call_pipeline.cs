@@ -22,6 +22,7 @@ public sealed class The_call_pipeline
                 AgentType = "worker",
                 Tenant = "default",
                 Definition = "test",
+                DefaultsOfNewStep = ReleaseDefaults.Newest,
                 Epoch = 1,
                 Worker = "test",
                 Answers = ExecuteCommand.NoAnswers,
@@ -41,7 +42,7 @@ public sealed class The_call_pipeline
 
     private Task<int> CallAsync(EffectSession session, Func<int> result) =>
         session.PerformAsync(
-            session.Intent(new EffectTool("pay", EffectClass.Keyed), new { }),
+            session.Intent(new EffectTool("pay", EffectClass.Keyed) { Once = true }, new { }),
             (_, _) =>
             {
                 calls++;

@@ -146,7 +146,7 @@ public sealed partial class The_page_about_effects
     public async Task A_second_attempt_pays_nothing()
     {
         var (bank, order) = (new Bank(), new Order("A-17", "eve", 4_200, "EUR"));
-        var first = new TestAgentContext { Defaults = "0.6" };
+        var first = new TestAgentContext { Defaults = "0.7" };
         var receipt = await new RefundAgent(bank).ExecuteAsync(order, first, default);
 
         var second = await first.NextAttemptAsync();

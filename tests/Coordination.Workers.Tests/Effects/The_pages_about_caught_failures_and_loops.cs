@@ -9,7 +9,7 @@ public sealed class The_pages_about_caught_failures_and_loops
 
     private readonly Order order = new("ann");
     private readonly List<string> keys = [];
-    private readonly TestAgentContext first = new() { Defaults = "0.6" };
+    private readonly TestAgentContext first = new() { Defaults = "0.7" };
 
     public sealed record Order(string Account);
 

@@ -71,7 +71,8 @@ public abstract partial class WorkerContract
     [Fact]
     public async Task The_ballot_client_opens_answers_cancels_and_reports()
     {
-        await using var process = await WorkerInstallation.StartAsync(Choose);
+        // No host confirms the answer here, which only the defaults 0.5 accept.
+        await using var process = await WorkerInstallation.StartAsync(Choose, more: services => services.AddCoordinationDefaults("0.5"));
         var client = process.Get<BallotClient>();
         var token = TestContext.Current.CancellationToken;
         var request = new BallotRequest

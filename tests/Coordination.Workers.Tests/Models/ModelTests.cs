@@ -218,6 +218,7 @@ public sealed class A_model_asked_by_a_step
             AgentType = "test",
             Tenant = "default",
             Definition = "test",
+            DefaultsOfNewStep = ReleaseDefaults.Newest,
             Epoch = 1,
             Worker = "test",
             TokenBudget = tokenBudget,

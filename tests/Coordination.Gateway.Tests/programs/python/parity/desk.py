@@ -82,4 +82,4 @@ async def support(ticket: Ticket, ctx: Context) -> str:
 
 contained = agent("desk.v1", contained=True, unguarded=["hours"])(support)
 
-serve([contained, agent("open-desk.v1")(support)], defaults="0.6")
+serve([contained, agent("open-desk.v1")(support)], defaults="0.7")

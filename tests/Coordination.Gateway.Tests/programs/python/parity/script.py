@@ -212,4 +212,4 @@ async def judge(question: VoteQuestion[Payout], ctx: Context) -> Vote:
     return Vote(question.options[question.subject.name == "thief"], confidence=0.9, rationale=question.text)
 
 
-serve([script, counter, payer, *(voter(name)(judge) for name in ("first", "second", "third"))], defaults="0.6")
+serve([script, counter, payer, *(voter(name)(judge) for name in ("first", "second", "third"))], defaults="0.7")

@@ -22,4 +22,4 @@ async def post_and_hang(key: str, action: str, subject: str, cents: int = 0) -> 
 
 assert not any(name.startswith("COORDINATION_VOTER_") for name in os.environ), "The program can see a voter's key."
 suppliers.post = post_and_hang
-serve([trip.book, trip.payer, trip.budget], defaults="0.6")
+serve([trip.book, trip.payer, trip.budget], defaults="0.7")

@@ -54,4 +54,4 @@ async function support({ port, customer, texts, extra }: z.infer<typeof Ticket>,
 
 const contained = agent('desk.v1', { input: Ticket, contained: true, unguarded: ['hours'] }, support)
 
-await serve([contained, agent('open-desk.v1', { input: Ticket }, support)], { defaults: '0.6' })
+await serve([contained, agent('open-desk.v1', { input: Ticket }, support)], { defaults: '0.7' })

@@ -173,4 +173,4 @@ function judge({ subject, options, text }: VoteQuestion<z.infer<typeof Payout>>,
 
 const voters = ['first', 'second', 'third'].map(name => voter(name, { subject: Payout }, judge))
 
-await serve([script, counter, payer, ...voters], { defaults: '0.6' })
+await serve([script, counter, payer, ...voters], { defaults: '0.7' })
