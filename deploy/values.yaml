@@ -6,7 +6,7 @@ image: ""
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# The release whose defaults hosts and workers have. Name the newest, "0.7", once all your images have that release.
+# The release whose defaults hosts and workers have, in quotes. Name the newest, "0.7", once all your images have that release.
 defaults: "0.6"
 
 # Adds PostgreSQL and RabbitMQ on one node each, and generates all passwords. Not for production.
