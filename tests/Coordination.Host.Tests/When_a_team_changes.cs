@@ -11,6 +11,7 @@ namespace Coordination.Host.Tests;
 /// <summary>Teams get other passwords, are removed and come back, while everybody else works.</summary>
 [Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09")]
 [Collection(SharedTeamInstallation.Name)]
+[Trait("tier", "wide")]
 public sealed class When_a_team_changes(TeamInstallation installation)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

@@ -3,7 +3,6 @@ namespace Coordination.Simulation.Tests;
 /// <summary>A checker that finds no planted bug is no evidence: each of these must be found within a thousand seeds.</summary>
 [Trait("kind", "counterexample")]
 [Trait("tier", "ci")]
-[Trait("tier", "wide")]
 public sealed class When_a_bug_is_planted
 {
     // Finding these takes more seeds than finding all the others.

@@ -10,6 +10,7 @@ using Microsoft.Extensions.Hosting;
 namespace Coordination.Telemetry.Tests;
 
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class A_scaler_that_scrapes_a_host : IDisposable
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(90);

@@ -12,7 +12,6 @@ using Xunit;
 namespace Claims.Tests;
 
 /// <summary>The agents of the .NET teams on the real engine, without Docker.</summary>
-[Trait("tier", "wide")]
 public sealed class A_claim : IDisposable
 {
     private readonly FakeMail mail = new();

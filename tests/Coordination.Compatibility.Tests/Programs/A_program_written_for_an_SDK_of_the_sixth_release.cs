@@ -56,7 +56,7 @@ public sealed class A_program_written_for_an_SDK_of_the_sixth_release : IDisposa
             .ShouldBe(["unlock", "unlock", "release"]);
     }
 
-    [Theory, MemberData(nameof(Sdks))]
+    [Theory, MemberData(nameof(Sdks)), Trait("tier", "wide")]
     public async Task Gets_the_same_results_through_the_HTTP_API(string sdk)
     {
         var program = SdkProgram.Current(sdk);

@@ -12,6 +12,7 @@ public sealed class A_loop_in_a_file() : LoopContract(onServers: false)
 }
 
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class A_loop_on_servers() : LoopContract(onServers: true)
 {
     [Fact, Trait("long", "overlap")]

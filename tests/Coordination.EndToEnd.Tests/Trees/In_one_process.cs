@@ -10,6 +10,7 @@ namespace Coordination.EndToEnd.Tests.Trees;
 
 /// <summary>Host and agents are one process, whose messages do not travel: called runs, their undoing and stops mean the same there.</summary>
 [Trait("tier", "ci")]
+[Trait("tier", "wide")]
 public sealed class In_one_process : IAsyncDisposable
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(60);

@@ -5,6 +5,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Acting;
 
 [Trait("req", "OPS-01")]
+[Trait("tier", "wide")]
 public sealed class When_an_admission_limit_is_edited(Chromium chromium)
 {
     [Fact]

@@ -206,4 +206,5 @@ public sealed class When_work_is_stopped_on_SQLite() : When_work_is_stopped(post
 }
 
 [Trait("needs", "servers")]
+[Trait("tier", "wide")]
 public sealed class When_work_is_stopped_on_PostgreSQL() : When_work_is_stopped(postgres: true);

@@ -7,6 +7,7 @@ using Code = System.Func<Coordination.Monitor.Tests.Replay.Order, Coordination.W
 namespace Coordination.Monitor.Tests.Replay;
 
 [Trait("req", "TRC-06")]
+[Trait("tier", "wide")]
 public sealed class When_the_code_has_changed(Recorder recorder) : IClassFixture<Recorder>, IAsyncDisposable
 {
     private readonly ScriptedProvider provider = ScriptedProvider.Start(_ => Reply.Text("Refund it."));
