@@ -64,7 +64,7 @@ public abstract class Stored_work
     public Task Of_a_middle_release_keeps_its_wait_reasons_reservations_and_backend_state(string release) =>
         ShouldKeepWaitingAsync(release);
 
-    [Theory, MemberData(nameof(MiddleWithoutLedger)), Trait("req", "REG-08"), Trait("tier", "wide")]
+    [Theory, MemberData(nameof(MiddleWithoutLedger)), Trait("req", "REG-08"), Trait("tier", "ci"), Trait("tier", "wide")]
     public Task Of_a_middle_release_has_its_costs_in_the_ledger_with_those_that_a_released_worker_adds(string release) =>
         ShouldHaveCostsAsync(release);
 
