@@ -134,5 +134,5 @@ public static class ClientServiceCollectionExtensions
     }
 
     private static ClientChecks ChecksOf(IServiceProvider services) =>
-        new(services.GetService<ILogger<RunClient>>() ?? NullLogger<RunClient>.Instance, StrictChecks.AreOn(services));
+        new(services.GetService<ILogger<RunClient>>() ?? NullLogger<RunClient>.Instance, StrictChecks.AreOn(services), ProgramDefaults.Of(services));
 }

@@ -39,6 +39,7 @@ internal static partial class JournalKind
     private const string NestedFailurePrefix = "A nested call failed with ";
     private const string DivergentPrefix = "JSON does not restore ";
     private const string UnequalPrefix = "JSON changes ";
+    private const string HiddenPrefix = "JSON drops the state of ";
     private const string LostStatePrefix = "A replay loses state: ";
     private const string MissingPrefix = "missing:";
     private const string UntilPrefix = "until ";
@@ -76,6 +77,11 @@ internal static partial class JournalKind
     public static string UnequalResult(string? member) => UnequalPrefix + member;
 
     public static string? UnequalMemberIn(string? detail) => After(UnequalPrefix, detail);
+
+    /// <summary>Returns the detail of a result with a loss that the defaults up to 0.6 only warn of.</summary>
+    public static string HiddenResult(string? member) => HiddenPrefix + member;
+
+    public static string? HiddenMemberIn(string? detail) => After(HiddenPrefix, detail);
 
     /// <summary>Returns the warning about work that a replay does not reach.</summary>
     public static string LostState(string problem) => LostStatePrefix + problem;

@@ -21,7 +21,7 @@ internal static class AgentJson
         AllowOutOfOrderMetadataProperties = true,
         // Use the encoder of messages, so that a value has the same size in both.
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false) },
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false), ApplicationConverters.Instance },
     };
 
     /// <summary>Also sets the members that <see cref="Options"/> writes and cannot read, and public fields. Schemas and hashes keep to <see cref="Options"/>.</summary>

@@ -14,7 +14,7 @@ internal static class StoredValue
     /// <param name="subject">Names it at the start of a sentence, without content.</param>
     /// <param name="warnOrRefuse">Gets the description of a loss.</param>
     /// <exception cref="ArgumentException">The value cannot be written.</exception>
-    public static JsonElement Write<T>(T value, string subject, Action<string> warnOrRefuse)
+    public static JsonElement Write<T>(T value, string subject, Action<CheckProblem> warnOrRefuse)
     {
         var json = Written(value, typeof(T), subject, () => WholeJson.Of(value));
         Report(ValueLoss.Of(value, typeof(T), json), subject, warnOrRefuse);
@@ -22,7 +22,7 @@ internal static class StoredValue
     }
 
     /// <inheritdoc cref="Write"/>
-    public static byte[] WriteBytes<T>(T value, string subject, Action<string> warnOrRefuse)
+    public static byte[] WriteBytes<T>(T value, string subject, Action<CheckProblem> warnOrRefuse)
     {
         var json = Written(value, typeof(T), subject, () => WholeJson.BytesOf(value, typeof(T)));
         Report(ValueLoss.Of(value, typeof(T), json, AgentJson.Tolerant, isUntyped: typeof(T) == typeof(object)), subject, warnOrRefuse);
@@ -31,7 +31,7 @@ internal static class StoredValue
 
     /// <summary>Returns the whole JSON of a typed step's input or, with <paramref name="member"/>, of one of its members.</summary>
     /// <exception cref="ArgumentException">The value cannot be written, or the agent would not receive a member, such as one of a derived type.</exception>
-    public static JsonElement WriteInput(object? value, Type type, string stepId, Action<string> warnOrRefuse, string? member = null)
+    public static JsonElement WriteInput(object? value, Type type, string stepId, Action<CheckProblem> warnOrRefuse, string? member = null)
     {
         var subject = member is null ? $"The input of step '{stepId}'" : $"The member /{member} of the input of step '{stepId}'";
         var json = Written(value, type, subject, () => WholeJson.Of(value, type));
@@ -71,7 +71,7 @@ internal static class StoredValue
     public static string Unwritable(string subject, string clause) =>
         $"{subject} cannot be written as JSON{clause}. Use plain values without cycles, NaN, undefined enum values, or null in a member that is not nullable.";
 
-    private static void Report(IReadOnlyList<ValueLoss> losses, string subject, Action<string> warnOrRefuse)
+    private static void Report(IReadOnlyList<ValueLoss> losses, string subject, Action<CheckProblem> warnOrRefuse)
     {
         if (losses is [var loss, ..])
         {

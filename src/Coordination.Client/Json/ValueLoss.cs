@@ -21,6 +21,9 @@ internal enum LossKind
 
     /// <summary>The copy has the same JSON, but another type, comparer or private state.</summary>
     Unequal,
+
+    /// <summary>Only <see cref="HiddenState"/> or <see cref="UnrecordedArguments"/> shows the loss. Releases up to 0.6 accepted it.</summary>
+    Hidden,
 }
 
 /// <summary>
@@ -33,7 +36,8 @@ internal enum LossKind
 internal sealed record ValueLoss(LossKind Kind, string Pointer, Type Root)
 {
     public const string Remedy =
-        "Make the member public and give it a setter, declare its exact type or list that with [JsonDerivedType], use the default comparer, or mark it [JsonIgnore].";
+        "Make the member public and settable, declare its exact type or list that with [JsonDerivedType], use the default comparer, or register a converter "
+        + "with CoordinationJson.AddConverters. If it may be lost, give it both [JsonIgnore] and [field: NonSerialized].";
 
     /// <summary>The pointer without the keys of dictionaries. They are content, which a log or a failure must not repeat.</summary>
     public string Member
@@ -55,7 +59,7 @@ internal sealed record ValueLoss(LossKind Kind, string Pointer, Type Root)
     /// <summary>Names the member in a sentence about the value.</summary>
     public string Phrase => Pointer.Length == 0 ? "it" : $"its member {Member}";
 
-    public string Describe(string subject) => $"{subject} would not come back equal: JSON does not restore {Phrase}. {Remedy}";
+    public CheckProblem Describe(string subject) => new($"{subject} would not come back equal: JSON does not restore {Phrase}. {Remedy}", Kind);
 
     /// <summary>Returns the losses of a value, the most telling one first.</summary>
     /// <param name="value">The value.</param>
@@ -89,11 +93,18 @@ internal sealed record ValueLoss(LossKind Kind, string Pointer, Type Root)
         var found = Between(
             value,
             type,
-            () => AgentJson.ReadAs(JsonElement.Parse(bytes), type, reading),
-            one => WholeJson.Of(one, type, AgentJson.WithNulls)
+            () => AgentJson.ReadAs(JsonElement.Parse(bytes) is var stored && SetOrder.HasRandom(stored, value, type) ? Write(value) : stored, type, reading),
+            Write
         );
         // An omitted member is no loss if the type computes it again.
-        return found is null ? [] : [.. (Try(() => Omitted(value, type)) ?? []).Append(found).OrderBy(loss => loss.Kind)];
+        return found switch
+        {
+            null => [],
+            { Kind: LossKind.Hidden } => [found],
+            _ => [.. (Try(() => Omitted(value, type)) ?? []).Append(found).OrderBy(loss => loss.Kind)],
+        };
+
+        JsonElement Write(object? one) => WholeJson.Unsorted(one, type, AgentJson.WithNulls);
     }
 
     /// <summary>Returns the first loss in a copy that another serializer makes.</summary>
@@ -103,7 +114,7 @@ internal sealed record ValueLoss(LossKind Kind, string Pointer, Type Root)
     /// <summary>Whether the type still has the member, and still reads another value for it than the JSON has.</summary>
     public bool Persists(JsonElement recorded, object? restored) =>
         JsonPointer.Find(recorded, Pointer) is { } before
-        && JsonPointer.Find(WholeJson.Of(restored, Root, AgentJson.WithNulls), Pointer) is { } now
+        && JsonPointer.Find(WholeJson.Unsorted(restored, Root, AgentJson.WithNulls), Pointer) is { } now
         && !JsonElement.DeepEquals(before, now);
 
     private static ValueLoss? Between(object original, Type type, Func<object?> read, Func<object?, JsonElement> write)
@@ -128,7 +139,9 @@ internal sealed record ValueLoss(LossKind Kind, string Pointer, Type Root)
             ?? Try(() =>
                 FirstStable(CopyComparison.Differences(original, copy, type), () => CopyComparison.Differences(original, original, type))
             );
-        return pointer is null ? null : new(changed is null ? LossKind.Unequal : LossKind.Changed, pointer, type);
+        return pointer is not null ? new(changed is null ? LossKind.Unequal : LossKind.Changed, pointer, type)
+            : Try(() => HiddenState.Difference(original, copy)) is { } hidden ? new(LossKind.Hidden, hidden, type)
+            : null;
     }
 
     /// <summary>A member that is computed from the clock differs between any two reads, so it is no loss.</summary>
@@ -148,7 +161,7 @@ internal sealed record ValueLoss(LossKind Kind, string Pointer, Type Root)
         ];
 
     /// <summary>The check runs the value's own code once more. If that throws, nothing is known against the value.</summary>
-    private static T? Try<T>(Func<T> check)
+    public static T? Try<T>(Func<T> check)
     {
         try
         {

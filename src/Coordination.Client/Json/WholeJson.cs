@@ -7,10 +7,14 @@ namespace Coordination.Client;
 internal static class WholeJson
 {
     /// <summary>Returns the value with its public fields, which include the items of tuples.</summary>
-    public static JsonElement Of<T>(T value) => Of(value, typeof(T), identifies: false, []);
+    public static JsonElement Of<T>(T value) => Of(value, typeof(T));
 
     /// <summary>The same for a value of the given declared type. <paramref name="options"/> may leave members out.</summary>
     public static JsonElement Of(object? value, Type type, JsonSerializerOptions? options = null) =>
+        SetOrder.Apply(Unsorted(value, type, options), value, type, sortsAll: false);
+
+    /// <summary>The same without <see cref="SetOrder"/>, so that the items of a copy have the positions of the original's.</summary>
+    public static JsonElement Unsorted(object? value, Type type, JsonSerializerOptions? options) =>
         Of(value, type, identifies: false, [], options);
 
     /// <summary>The same as bytes. With <paramref name="allowsNulls"/>, a member that is not nullable may be null.</summary>
@@ -20,7 +24,7 @@ internal static class WholeJson
         var bytes = JsonSerializer.SerializeToUtf8Bytes(value, type, options);
         return OmittedMembers.Of(value, type, withUnreadable: false).Count == 0
             ? bytes
-            : JsonSerializer.SerializeToUtf8Bytes(Of(value, type, options), AgentJson.Options);
+            : JsonSerializer.SerializeToUtf8Bytes(Unsorted(value, type, options), AgentJson.Options);
     }
 
     /// <summary>Returns the value with everything that tells it from another. It is for arguments, which are never read back.</summary>
@@ -69,7 +73,7 @@ internal static class WholeJson
         }
     }
 
-    private static JsonNode? Child(JsonNode? node, object step) =>
+    public static JsonNode? Child(JsonNode? node, object step) =>
         (node, step) switch
         {
             (JsonObject members, string name) => members[name],

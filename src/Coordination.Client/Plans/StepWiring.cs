@@ -9,7 +9,7 @@ namespace Coordination.Client;
 /// <param name="plan">The builder whose steps the expression may use.</param>
 /// <param name="stepId">The step.</param>
 /// <param name="onLoss">Is told of a known member that would not come back equal.</param>
-internal sealed class StepWiring(object plan, string stepId, Action<string> onLoss)
+internal sealed class StepWiring(object plan, string stepId, Action<CheckProblem> onLoss)
 {
     public Dictionary<string, JsonElement> Input { get; } = new(StringComparer.Ordinal);
 
@@ -22,7 +22,7 @@ internal sealed class StepWiring(object plan, string stepId, Action<string> onLo
     public Dictionary<string, string> InputFrom { get; } = new(StringComparer.Ordinal);
 
     /// <exception cref="ArgumentException">A plan cannot express the expression.</exception>
-    public static StepWiring Of(string stepId, LambdaExpression input, object plan, Action<string> onLoss)
+    public static StepWiring Of(string stepId, LambdaExpression input, object plan, Action<CheckProblem> onLoss)
     {
         var wiring = new StepWiring(plan, stepId, onLoss);
         try

@@ -5,13 +5,13 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Coordination.Client;
 
 /// <summary>Tells a client's caller of a problem that a correct program can also cause, or refuses it under strict checks.</summary>
-internal sealed partial class ClientChecks(ILogger logger, bool isStrict)
+internal sealed partial class ClientChecks(ILogger logger, bool isStrict, ReleaseDefaults defaults)
 {
-    public static ClientChecks Default { get; } = new(NullLogger.Instance, isStrict: false);
+    public static ClientChecks Default { get; } = new(NullLogger.Instance, isStrict: false, ReleaseDefaults.Original);
 
     /// <summary>Logs the problem or, inside a step, marks the step's run.</summary>
     /// <exception cref="InvalidOperationException">The program has strict checks.</exception>
-    public void WarnOrRefuse(string problem)
+    public void WarnOrRefuse(CheckProblem problem)
     {
         if (CurrentStep.Value?.WarnOrRefuse is { } report)
         {
@@ -19,7 +19,7 @@ internal sealed partial class ClientChecks(ILogger logger, bool isStrict)
         }
         else
         {
-            Warn(logger, isStrict ? throw new InvalidOperationException(problem) : problem);
+            Warn(logger, problem.IsRefused(isStrict, defaults) ? throw new InvalidOperationException(problem.Text) : problem.Text);
         }
     }
 
@@ -32,7 +32,7 @@ internal sealed partial class ClientChecks(ILogger logger, bool isStrict)
     /// <param name="type">The type that reads it.</param>
     /// <param name="step">Reports to the step that reads it, where that is not the current one.</param>
     /// <exception cref="InvalidOperationException">The program has strict checks.</exception>
-    public string? Output(Guid runId, JsonElement output, Type type, Action<string>? step = null)
+    public string? Output(Guid runId, JsonElement output, Type type, Action<CheckProblem>? step = null)
     {
         if (MemberMatch.Renaming(output, type) is not { } notice)
         {

@@ -76,7 +76,7 @@ internal sealed record StepCaller(Guid RunId, string StepId, string AgentType, E
     public Func<string?, string>? MessageId { get; init; }
 
     /// <summary>Reports a problem that a correct program can also cause. Null without a journal.</summary>
-    public Action<string>? WarnOrRefuse { get; init; }
+    public Action<CheckProblem>? WarnOrRefuse { get; init; }
 
     /// <summary>Ends the attempt with a refusal that the journal does not record, even if the agent catches it. Null without a journal.</summary>
     public Action<Exception>? EndAttempt { get; init; }

@@ -8,11 +8,11 @@ namespace Coordination.Workers;
 public sealed partial class PlanBuilder
 {
     /// <summary>A step is a message's part, whose equality and hash the losses must not change.</summary>
-    private static readonly ConditionalWeakTable<PlanStep, string[]> LossesOfSteps = new();
+    private static readonly ConditionalWeakTable<PlanStep, CheckProblem[]> LossesOfSteps = new();
 
-    private readonly List<(int Position, string Problem)> losses = [];
+    private readonly List<(int Position, CheckProblem Problem)> losses = [];
 
-    internal static void ReportLosses(RunPlan plan, Action<string> warnOrRefuse)
+    internal static void ReportLosses(RunPlan plan, Action<CheckProblem> warnOrRefuse)
     {
         // The plan has not been validated yet.
         foreach (var step in plan.Steps?.OfType<PlanStep>() ?? [])
@@ -29,7 +29,7 @@ public sealed partial class PlanBuilder
     private JsonElement? Json(object? input, string subject, int position) =>
         input is null ? null : StoredValue.Write(input, subject, LossAt(position));
 
-    private Action<string> LossAt(int position) => problem => losses.Add((position, problem));
+    private Action<CheckProblem> LossAt(int position) => problem => losses.Add((position, problem));
 
     private PlanStep WithLosses(PlanStep step, int position)
     {

@@ -61,7 +61,7 @@ public sealed partial record RunInfo
     }
 
     /// <summary>Returns a copy whose typed reads are reported to the given client or step.</summary>
-    internal RunInfo ReadBy(ClientChecks check, Action<string>? step = null) => this with { Reader = new(check, step) };
+    internal RunInfo ReadBy(ClientChecks check, Action<CheckProblem>? step = null) => this with { Reader = new(check, step) };
 
     internal T OnlyOutput<T>() =>
         Outputs.Count == 1
@@ -72,7 +72,7 @@ public sealed partial record RunInfo
         Reader.Notices.IsEmpty ? missing : [.. missing.Union(Reader.Notices, StringComparer.Ordinal)];
 
     /// <summary>Who reads the outputs. That is no part of the run's value, so all readers are equal.</summary>
-    private sealed record OutputReader(ClientChecks Check, Action<string>? Step)
+    private sealed record OutputReader(ClientChecks Check, Action<CheckProblem>? Step)
     {
         public ConcurrentQueue<string> Notices => LazyInitializer.EnsureInitialized(ref field!);
 

@@ -53,7 +53,7 @@ internal sealed record ReleaseDefaults(string Release)
             FailsAtUnhandledErrors = true,
         };
 
-    public static ReleaseDefaults Newest { get; } = Release06 with { Release = "0.7" };
+    public static ReleaseDefaults Newest { get; } = Release06 with { Release = "0.7", RefusesHiddenState = true, SortsSets = true, ReadsLateSettings = true };
 
     public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Release06, Newest];
 
@@ -177,6 +177,18 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether an unhandled rejection or an error in a callback fails its TypeScript step before the next effect.</summary>
     public bool FailsAtUnhandledErrors { get; private init; }
+
+    /// <summary>
+    /// Whether strict checks refuse a value that loses an ignored member or a library's private state, and a step ends even if its agent catches the
+    /// refusal of a value. Otherwise the former marks the run.
+    /// </summary>
+    public bool RefusesHiddenState { get; private init; }
+
+    /// <summary>Whether the order of any set's items is left out of keys and hashes. Otherwise only an order that differs between processes is.</summary>
+    public bool SortsSets { get; private init; }
+
+    /// <summary>Whether configuration that is added after <c>builder.AddCoordination</c> applies, or stops the start. Otherwise the program warns.</summary>
+    public bool ReadsLateSettings { get; private init; }
 
     /// <summary>Returns null if this release does not know them.</summary>
     public static ReleaseDefaults? Find(string release) => All.FirstOrDefault(defaults => defaults.Release == release.Trim());

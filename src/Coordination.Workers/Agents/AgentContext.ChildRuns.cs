@@ -43,7 +43,7 @@ public abstract partial class AgentContext
         if (SessionIfAny is { } session)
         {
             session.Policy.CallingChild(name);
-            var request = new Request(RequestKind.ChildRun, name, ArgumentHash.Of(identity)) { IsKeyed = true };
+            var request = new Request(RequestKind.ChildRun, name, ArgumentHash.Of(identity, session.Defaults.SortsSets)) { IsKeyed = true };
             session.NoteCleanUp();
             return session.ScheduleAsync(
                 request,

@@ -90,7 +90,7 @@ public abstract partial class AgentContext
             return fault;
         }
 
-        WarnOrRefuse($"The event {message.GetType().Name} would not arrive equal: {fault}.");
+        WarnOrRefuse(new($"The event {message.GetType().Name} would not arrive equal: {fault}.", loss.Kind));
         return null;
     }
 }

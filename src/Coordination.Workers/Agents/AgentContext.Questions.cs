@@ -44,7 +44,7 @@ public abstract partial class AgentContext
     {
         ArgumentNullException.ThrowIfNull(question);
         CheckQuestion(questionId, question.Text);
-        var terms = QuestionTerms.Of(question, WarnOrRefuse);
+        var terms = QuestionTerms.Of(question, WarnOrRefuse, DefaultsOfStep.SortsSets);
         return question.Reminder is { } reminder && Session.Policy.AdmitsReminder(questionId)
             ? AskAndRemindAsync(AskAsync, reminder.After, reminder.Send, cancellationToken)
             : AskAsync(cancellationToken);

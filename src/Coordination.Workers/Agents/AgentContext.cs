@@ -203,7 +203,7 @@ public abstract partial class AgentContext
     internal virtual EffectSession? SessionIfAny => Effects;
 
     /// <summary>As <see cref="EffectSession.WarnOrRefuse"/>. An inline agent has no journal, so its run is not marked.</summary>
-    internal void WarnOrRefuse(string problem)
+    internal void WarnOrRefuse(CheckProblem problem)
     {
         if (SessionIfAny is { } session)
         {
@@ -211,8 +211,8 @@ public abstract partial class AgentContext
         }
         else
         {
-            var isStrict = StrictChecks.AreOn(ServicesIfAny);
-            Logger.CheckFailed(isStrict ? throw new PermanentFailure(problem, Contracts.ReasonCode.ContractInvalid) : problem);
+            var isRefused = problem.IsRefused(StrictChecks.AreOn(ServicesIfAny), DefaultsOfStep);
+            Logger.CheckFailed(isRefused ? throw new PermanentFailure(problem.Text, Contracts.ReasonCode.ContractInvalid) : problem.Text);
         }
     }
 

@@ -163,7 +163,7 @@ public sealed class ConversationContext
             if (faults.Count > 0)
             {
                 // Refusing what an earlier turn has left would fail every later one.
-                Action<string> report = faults.Except(messages.InheritedFaults()).Any() ? session.WarnOrRefuse : session.Warn;
+                Action<string> report = faults.Except(messages.InheritedFaults()).Any() ? text => session.WarnOrRefuse(text) : session.Warn;
                 report(HistoryFault.Describe(faults));
             }
 

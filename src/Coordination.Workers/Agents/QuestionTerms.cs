@@ -18,13 +18,13 @@ internal sealed record QuestionTerms(TimeSpan? OpenFor = null)
     private string? SubjectHash { get; init; }
 
     /// <exception cref="ArgumentException">A member of the question is invalid.</exception>
-    public static QuestionTerms Of<T>(PersonQuestion<T> question, Action<string> warnOrRefuse) =>
+    public static QuestionTerms Of<T>(PersonQuestion<T> question, Action<CheckProblem> warnOrRefuse, bool sortsSets = false) =>
         FaultOf(question) is { } fault
             ? throw new ArgumentException(fault, nameof(question))
             : new(question.Default?.After)
             {
                 Subject = question.Subject is null ? null : StoredValue.Write(question.Subject, "The question's subject", warnOrRefuse),
-                SubjectHash = question.Subject is null ? null : ArgumentHash.Of(question.Subject),
+                SubjectHash = question.Subject is null ? null : ArgumentHash.Of(question.Subject, sortsSets),
                 Assignee = question.Assignee,
                 Form = question.Form,
                 DefaultAnswer = question.Default is { } fallback

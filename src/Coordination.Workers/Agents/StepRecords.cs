@@ -20,7 +20,7 @@ internal sealed class StepRecords(IReadOnlyDictionary<string, RecordValue>? rece
     public bool TakesNul { get; init; }
 
     /// <summary>Gets the description of a value that would not come back equal.</summary>
-    public Action<string> WarnOrRefuse
+    public Action<CheckProblem> WarnOrRefuse
     {
         get => field ?? Scheduler!.Settings.WarnOrRefuse;
         set;
@@ -96,7 +96,7 @@ internal sealed class StepRecords(IReadOnlyDictionary<string, RecordValue>? rece
         {
             if (Scheduler is { } scheduler)
             {
-                var request = new Request(RequestKind.RecordChange, name, $"{Stored(name).Version} {ArgumentHash.Of(given)}");
+                var request = new Request(RequestKind.RecordChange, name, $"{Stored(name).Version} {ArgumentHash.Of(given, scheduler.Settings.SortsSets)}");
                 scheduler.Take(request, added => added with { Value = Checked(name, change(Latest(name))).GetRawText() });
             }
             else

@@ -40,7 +40,7 @@ internal sealed record EffectIntent
     /// <summary>Identifies the business effect across runs; null without <see cref="EffectTool.OncePer"/>.</summary>
     public string? Guard { get; init; }
 
-    /// <summary>The effect's identity in both <see cref="CanonicalForms"/> of its arguments; empty if they have only one.</summary>
+    /// <summary>The effect's identity in both <see cref="CanonicalForms"/> of its arguments, or in both orders of their sets; empty if they have only one.</summary>
     public EffectIdentity[] Forms { get; init; } = [];
 
     /// <summary>The identity that this intent does not use, but a released process may have used.</summary>
@@ -82,7 +82,7 @@ internal sealed record EffectIntent
     public CancellationToken Cancellation { get; init; }
 
     /// <exception cref="ArgumentException">The arguments lack a member of the scope, or the tool's declaration is not valid.</exception>
-    public static EffectIntent Of(EffectTool tool, object? args, string tenant, Guid runId, string step, DecisionToken? decision = null)
+    public static EffectIntent Of(EffectTool tool, object? args, string tenant, Guid runId, string step, DecisionToken? decision = null, bool sortsSets = false)
     {
         tool = tool.Checked();
         if (decision is not null && tool.Class == EffectClass.Pure)
@@ -90,7 +90,8 @@ internal sealed record EffectIntent
             throw new ArgumentException($"Effect tool '{tool.Name}' only reads: it needs no decision.", nameof(decision));
         }
 
-        var json = args is JsonElement element ? element : WholeJson.Identifying(args);
+        var given = args is JsonElement element ? element : WholeJson.Identifying(args);
+        var json = SetOrder.Apply(given, args, typeof(object), sortsSets);
         var scope = tool.Scope.Select(path => Member(tool, json, path)).ToArray();
         // No JSON value begins like this part, so it cannot collide with a member of the scope.
         string[] named = tool.Key is null ? [] : [$"key={tool.Key}"];
@@ -100,16 +101,22 @@ internal sealed record EffectIntent
         {
             Tool = tool,
             Args = canonical.Args,
-            GivenArgs = json,
+            GivenArgs = given,
             ArgsHash = canonical.ArgsHash,
             Key = canonical.Key,
             ScopeText = string.Join(", ", tool.Scope.Zip(scope, (path, value) => $"{path}={value[0]}").Concat(named)),
             Guard = canonical.Guard,
-            Forms = forms.Length == 1 ? [] : [canonical, IdentityIn(^1)],
+            Forms = forms.Length > 1 ? [canonical, IdentityIn(^1)] : Unsorted() is { } unsorted ? [canonical, unsorted] : [],
             Decision = decision,
             IsKept = tool.Class != EffectClass.Pure,
             IsAnnounced = tool.Class != EffectClass.Pure,
         };
+
+        // A decision, or a reservation under older defaults, has a set in the order of its items.
+        EffectIdentity? Unsorted() =>
+            sortsSets && !JsonElement.DeepEquals(given, json) && Of(tool, args, tenant, runId, step) is var other && other.ArgsHash != canonical.ArgsHash
+                ? new(other.Key, other.Args, other.ArgsHash, other.Guard)
+                : null;
 
         EffectIdentity IdentityIn(Index form)
         {

@@ -92,7 +92,7 @@ internal sealed partial class EffectSession : IStepCommands
 
     Task<T> IStepCommands.OnceAsync<T>(string name, object arguments, Func<Guid, Task<T>> send, CancellationToken cancellationToken)
     {
-        var request = new Request(RequestKind.Command, name, ArgumentHash.Of(arguments));
+        var request = new Request(RequestKind.Command, name, ArgumentHash.Of(arguments, Defaults.SortsSets));
         return OnceAsync(
             request,
             id =>
@@ -209,6 +209,7 @@ internal sealed partial class EffectSession : IStepCommands
                 Stop = settings.Stop,
                 ReportDivergence = ReportDivergence,
                 WarnOrRefuse = WarnOrRefuse,
+                SortsSets = Defaults.SortsSets,
                 MayHaveActed = request =>
                     request.Kind is not (RequestKind.Effect or RequestKind.Read)
                     || Find(request.Key!) is { Status: not (EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone) },

@@ -145,14 +145,17 @@ internal sealed partial class EffectSession
     /// <summary>Reports a problem that a correct program can also cause: it logs a warning and marks the run with the journal's next commit.</summary>
     /// <param name="problem">The cause and the remedy. It reaches the log, so it names members and tools, and has no values.</param>
     /// <exception cref="PermanentFailure">The program has strict checks.</exception>
-    public void WarnOrRefuse(string problem)
+    public void WarnOrRefuse(CheckProblem problem)
     {
-        if (journal.HasStrictChecks)
+        if (problem.IsRefused(journal.HasStrictChecks, Defaults))
         {
-            throw new PermanentFailure(problem, ReasonCode.ContractInvalid);
+            var refusal = new PermanentFailure(problem.Text, ReasonCode.ContractInvalid);
+            // An agent that caught the refusal of a value would take a path that it never takes without Coordination.
+            var endsStep = problem.Loss is not null && Defaults.RefusesHiddenState && EffectScope.Current is null && Scheduler.Current.Call is null;
+            throw endsStep ? Suspension.Raise(refusal) : refusal;
         }
 
-        Warn(problem);
+        Warn(problem.Text);
     }
 
     /// <summary>Reports a problem once in this execution, as <see cref="WarnOrRefuse"/> does without strict checks.</summary>
@@ -196,13 +199,16 @@ internal sealed partial class EffectSession
     public EffectIntent Intent(EffectTool tool, object? args, DecisionToken? decision = null, object? identity = null)
     {
         var intent = IntentOf(args);
-        return Policy.AsRecorded(intent, args, IntentOf);
+        CallArguments.Check(this, intent, args);
+        return CallArguments.RecordedUnsorted(this, intent, args) is var (recorded, hash)
+            ? IntentOf(recorded) with { RequestHash = hash }
+            : Policy.AsRecorded(intent, args, IntentOf);
 
         EffectIntent IntentOf(object? value) =>
             ledger.AsRecorded(
-                EffectIntent.Of(tool.Under(settings.Command), value, settings.Tenant, settings.Command.RunId, StepOfKeys, decision) with
+                EffectIntent.Of(tool.Under(settings.Command), value, settings.Tenant, settings.Command.RunId, StepOfKeys, decision, Defaults.SortsSets) with
                 {
-                    RequestHash = ArgumentHash.Of(identity ?? value) + (tool.Key is null ? "" : $"@{Digest.Of(tool.Key)}"),
+                    RequestHash = ArgumentHash.Of(identity ?? value, Defaults.SortsSets) + (tool.Key is null ? "" : $"@{Digest.Of(tool.Key)}"),
                 }
             );
     }
@@ -283,9 +289,9 @@ internal sealed partial class EffectSession
             Swallowed.Note(failure);
             throw;
         }
-        catch (PermanentFailure unreadable) when (Failures.CatchingHandles && intent.IsKept && Scheduler.Current.Call?.Recorded is null)
+        catch (PermanentFailure unreadable) when (Failures.CatchingHandles && (intent.IsKept || results.EndsStep<T>(unreadable)) && Scheduler.Current.Call?.Recorded is null)
         {
-            // The effect has happened, so the agent must not fall back as if it had failed.
+            // The call has succeeded, so the agent must not fall back as if it had failed.
             throw Suspension.Raise(unreadable);
         }
     }

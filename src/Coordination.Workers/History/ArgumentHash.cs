@@ -14,15 +14,18 @@ internal static class ArgumentHash
         TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { OmitDefaults } },
     };
 
-    public static string Of(object? value)
+    /// <param name="value">The arguments.</param>
+    /// <param name="sortsSets">See <see cref="ReleaseDefaults.SortsSets"/>.</param>
+    public static string Of(object? value, bool sortsSets = false)
     {
-        var json = WithoutNulls(JsonSerializer.SerializeToElement(value, WithoutDefaults));
+        var json = JsonSerializer.SerializeToElement(value, WithoutDefaults);
         if (OmittedMembers.Of(value, typeof(object), withUnreadable: true).Count > 0)
         {
-            json = WithoutNulls(WholeJson.Identifying(value));
+            json = WholeJson.Identifying(value);
         }
 
-        return CanonicalForms.Hashes(JsonSerializer.SerializeToElement(json, WithoutDefaults))[0][..32];
+        var node = WithoutNulls(SetOrder.Apply(json, value, typeof(object), sortsSets));
+        return CanonicalForms.Hashes(JsonSerializer.SerializeToElement(node, WithoutDefaults))[0][..32];
     }
 
     private static void OmitDefaults(JsonTypeInfo type)

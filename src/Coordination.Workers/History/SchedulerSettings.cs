@@ -36,7 +36,10 @@ internal sealed record SchedulerSettings
     public required Action<string> ReportDivergence { get; init; }
 
     /// <summary>Logs a problem that a correct program can also cause, and marks the run. Under strict checks it throws.</summary>
-    public required Action<string> WarnOrRefuse { get; init; }
+    public required Action<CheckProblem> WarnOrRefuse { get; init; }
+
+    /// <inheritdoc cref="ReleaseDefaults.SortsSets"/>
+    public bool SortsSets { get; init; }
 
     /// <summary>False for an effect that is known not to have happened.</summary>
     public required Func<Request, bool> MayHaveActed { get; init; }

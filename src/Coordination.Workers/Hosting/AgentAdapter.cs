@@ -127,7 +127,8 @@ internal abstract class AgentAdapter
             );
         }
 
-        var input = AgentJson.Options.GetTypeInfo(contract.InputType);
+        // The application may register its converters after its agents, so this must not use AgentJson.
+        var input = JsonSerializerOptions.Default.GetTypeInfo(contract.InputType);
         if (input.Kind == JsonTypeInfoKind.Enumerable || Type.GetTypeCode(input.Type) != TypeCode.Object || input.Type == typeof(Guid))
         {
             throw new ArgumentException(
@@ -259,7 +260,7 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
             && losses.FirstOrDefault(loss => loss.Kind is LossKind.Omitted or LossKind.CaseSensitive) is { } omitted
         )
         {
-            throw new PermanentFailure(omitted.Describe(Subject), ReasonCode.ContractInvalid);
+            throw new PermanentFailure(omitted.Describe(Subject).Text, ReasonCode.ContractInvalid);
         }
 
         if (losses is [var first, ..])

@@ -14,6 +14,9 @@ internal enum Fate
     /// <summary>A member is not written.</summary>
     Cut,
     Changed,
+
+    /// <summary>The copy has the same JSON, and differs only in its fields.</summary>
+    Hidden,
     Unreadable,
     Unwritable,
 }
@@ -81,6 +84,8 @@ public static class Shapes
             Lost(new Built(new("abc")), Fate.Changed, "/item/text", one => $"{one.Item}"),
             Lost(new HalfCharacter("😀"[..1]), Fate.Changed, "/item"),
             Lost(new FieldCycle(Link.Ring()), Fate.Changed, "/item(/next)+"),
+            Lost(new Timed(NodaTime.Instant.FromUtc(2030, 1, 2, 3, 4)), Fate.Hidden, "/item"),
+            Lost(new Ignoring(new("t-1") { Product = new("r-1", "kettle") }), Fate.Hidden, "/item/product"),
             Lost(new ReadOnlySet(new HashSet<int> { 1 }), Fate.Unreadable, "/item"),
             Lost(new Unbound(new(5)), Fate.Unreadable, "/item"),
             Lost(new NotANumber([1, double.NaN]), Fate.Unwritable, "/item/1"),
@@ -153,6 +158,16 @@ public static class Shapes
     public sealed record HalfCharacter(string Item);
 
     public sealed record FieldCycle(Link Item);
+
+    public sealed record Timed(NodaTime.Instant Item);
+
+    public sealed record Ignoring(Ticket Item);
+
+    public sealed record Ticket(string Id)
+    {
+        [JsonIgnore]
+        public Receipt? Product { get; init; }
+    }
 
     public sealed record ReadOnlySet(IReadOnlySet<int> Item);
 
@@ -264,6 +279,7 @@ public static class Shapes
         public IReadOnlyList<int> Entries => entries;
 
         [JsonIgnore]
+        [field: NonSerialized]
         public Guid Instance { get; } = Guid.NewGuid();
 
         public static Account With(int cents)

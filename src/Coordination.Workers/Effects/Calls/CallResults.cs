@@ -44,18 +44,22 @@ internal sealed class CallResults(StepJournal journal)
                 : AgentValue.TryRead<T>(json, $"effects.{intent.Tool.Name}", ReadRules.Results, out var value, out var problem) ? value!
                 : throw problem!;
         }
-        catch (Exception error) when (loss is not null && error is NotSupportedException or InvalidOperationException)
+        catch (Exception error) when (loss is not null && error is not (PermanentFailure or OutOfMemoryException))
         {
             throw new PermanentFailure(Describe(loss, intent), ReasonCode.ContractInvalid);
         }
 
-        if (loss is { Kind: LossKind.Unequal })
+        if (loss is { Kind: LossKind.Unequal or LossKind.Hidden })
         {
-            journal.Scheduler.Settings.WarnOrRefuse(Describe(loss, intent));
+            journal.Scheduler.Settings.WarnOrRefuse(new(Describe(loss, intent), loss.Kind));
         }
 
         return loss is { Kind: LossKind.Changed } ? Despite(loss, intent, json, restored) : restored;
     }
+
+    /// <summary>Whether the refusal of a read's result ends the step even if the agent catches it. Plain JSON has no type that could lose anything.</summary>
+    public bool EndsStep<T>(PermanentFailure refusal) =>
+        journal.Defaults.RefusesHiddenState && refusal.ReasonCode == ReasonCode.ContractInvalid && typeof(T) != typeof(JsonElement);
 
     private static string Describe(ValueLoss loss, EffectIntent intent) =>
         $"The journal cannot restore {(loss.Pointer.Length == 0 ? "" : $"the member {loss.Member} of ")}the result of {intent.Tool.Id}. {ValueLoss.Remedy}";

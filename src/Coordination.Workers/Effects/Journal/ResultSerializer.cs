@@ -37,6 +37,7 @@ internal static class ResultSerializer
     public static ValueLoss? LossIn(string? detail, Type type) =>
         JournalKind.DivergentPointerIn(detail) is { } pointer ? new(LossKind.Changed, pointer, type)
         : JournalKind.UnequalMemberIn(detail) is { } member ? new(LossKind.Unequal, member, type)
+        : JournalKind.HiddenMemberIn(detail) is { } hidden ? new(LossKind.Hidden, hidden, type)
         : null;
 
     private static string? DetailOf(object? result, Type type, byte[] json)
@@ -45,6 +46,11 @@ internal static class ResultSerializer
         if (losses is not [var first, ..])
         {
             return null;
+        }
+
+        if (first.Kind == LossKind.Hidden)
+        {
+            return Text.Bounded(JournalKind.HiddenResult(first.Member), 500);
         }
 
         var isDivergent =
