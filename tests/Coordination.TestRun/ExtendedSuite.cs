@@ -53,7 +53,10 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
         new(
             "replay",
             "3,000 random agent programs, suspended and replayed",
-            [Classes("Models", "Any_program").With("COORDINATION_REPLAY_PROGRAMS", "3000")]
+            [
+                Classes("Models", "Any_program").With("COORDINATION_REPLAY_PROGRAMS", "3000"),
+                Classes("TestHost", "Any_ordinary_CSharp").With(TestSize.Variable, "2000"),
+            ]
         ),
         new(
             "laws",

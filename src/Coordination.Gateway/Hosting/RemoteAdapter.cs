@@ -203,7 +203,7 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         start["caller"] = JsonSerializer.SerializeToNode(context.Caller, JsonSerializerOptions.Web);
         start["requestBody"] = context.RequestBody is { } body ? NodeOf(body) : null;
         (start["fencingToken"], start["traceparent"]) = (context.FencingToken, Activity.Current?.Id);
-        (context.Session.RepeatsReads, context.Session.Failures.NameOfMissing) = (true, "ctx.missing");
+        (context.Session.IsRemote, context.Session.Failures.NameOfMissing) = (true, "ctx.missing");
         context.Session.Repeated.Options = RepeatOptions();
         // An SDK of release 0.6 reads the release, and later ones the behaviours.
         start["defaults"] = context.Session.Defaults.Release;
@@ -211,7 +211,7 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         IRequestHandler[] handlers = [OfContext, .. services.GetService<IEnumerable<IRequestHandler>>() ?? []];
         var current = services.GetService<ProgramWorker>()?.Program ?? program;
         var execution = new RemoteExecution(current, context, services, handlers, agent) { Effects = toUndo };
-        execution.Unrecorded.ThrowIfStateIsLost();
+        context.Session.Unrecorded.ThrowIfStateIsLost();
         Array.ForEach(handlers, handler => handler.Describe(execution, start));
         return RemoteScope.RunAsync(execution, start, isCall: false, cancellationToken);
     }

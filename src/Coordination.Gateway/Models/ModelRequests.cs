@@ -60,7 +60,7 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
             .Except([.. harmless, .. request.Json.Texts("wrappedTools")]);
         foreach (var name in unwrapped.Select(name => Text.Bounded(name, 100)))
         {
-            request.Execution.Unrecorded.Repeated(
+            request.Context.Session.Unrecorded.Repeated(
                 $"The tool '{name}' has run outside the journal, so a replay runs it again. Wrap its function with ctx.tool. "
                     + $"If that is harmless, give the agent the option tools, with '{name}' as 'pure'."
             );

@@ -58,10 +58,10 @@ internal sealed class ContextRequests : IRequestHandler
                 context.Record<JsonElement?>(json.Text("name")).Set(json.Member("value"));
                 return true;
             case "unrecorded" when json.Flag("isLost"):
-                execution.Unrecorded.Changed(json.Text("problem"));
+                context.Session.Unrecorded.Changed(json.Text("problem"));
                 return true;
             case "unrecorded":
-                execution.Unrecorded.Repeated(json.Text("problem"));
+                context.Session.Unrecorded.Repeated(json.Text("problem"));
                 return true;
             case "spent":
                 context.Spent(json.Amount("usd") ?? 0, json.Number("tokens") ?? 0);
@@ -146,7 +146,6 @@ internal sealed class ContextRequests : IRequestHandler
             request.Json.Flag("decision") ? request.Context.Decision : null
         );
 
-    /// <summary>Unlike in .NET, each read has its own key, so that a loop can poll with equal arguments.</summary>
     private static Task<JsonElement> ReadAsync(RemoteRequest request)
     {
         var (session, tool) = (request.Context.Session, RemoteTools.Read(request));
@@ -160,18 +159,7 @@ internal sealed class ContextRequests : IRequestHandler
         );
         first = session.FactGate.Admit(first);
         first = session.Defaults.AbortsLosingReads ? first with { Cancellation = request.Scope.Returned } : first;
-        return session.ScheduleAsync(
-            first.Request,
-            added => session.RepeatedCalls.Allocate(added, first, call: null, isApprovedAgain: false, isUndeclared: false),
-            pending =>
-                session.RequestAsync(
-                    session.AsRequested(first, pending.Request),
-                    (_, stop) => request.CallAsync(key: null, stop),
-                    probe: null,
-                    notes: null
-                ),
-            CancellationToken.None
-        );
+        return session.ReadAsync(first, (_, stop) => request.CallAsync(key: null, stop), notes: null);
     }
 
     private static async Task<ProbeAnswer<JsonElement>> ProbeAsync(RemoteRequest request, string key, CancellationToken stop)

@@ -31,7 +31,6 @@ internal sealed class RemoteExecution(
     public IServiceProvider Services => services;
     public IReadOnlyList<IRequestHandler> Handlers => handlers;
     public ProgramErrors Errors { get; } = new() { IsSealed = context.Session.IsVote };
-    public UnrecordedWork Unrecorded { get; } = new(context.Session);
 
     /// <summary>The agent's entry in the program's <c>hello</c>.</summary>
     public JsonElement Agent => agent;

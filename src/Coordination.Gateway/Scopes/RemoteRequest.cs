@@ -36,15 +36,6 @@ internal sealed class RemoteRequest(RemoteScope scope, JsonElement json, Cancell
     /// <summary>Whether the request was answered at once, and so does not advance its flow.</summary>
     public bool IsImmediate { get; private set; }
 
-    /// <summary>Whether the request may change something outside, or suspend the step.</summary>
-    public bool ActsOrWaits =>
-        Op switch
-        {
-            "effect" or "tool" => json.Value("tool").TextOrNull("class") != "pure" || json.Member("approval") is not null,
-            "receive" => json.Member("timeoutMs") is not null,
-            _ => Op is "child" or "start" or "vote" or "mcp" or "send" or "ask" or "sleep",
-        };
-
     public void Cancel() => cancellation.Cancel();
 
     /// <summary>Delivers the call's value or failure. The task must complete on the thread on which the scheduler delivers it.</summary>

@@ -34,6 +34,8 @@ internal sealed class RemoteScope
     private readonly Queue<Activation> activations = new();
     private readonly CancellationTokenSource returned = new();
     private readonly ClosingStreams streams;
+
+    /// <summary>Only a step with older defaults gets this far with a backoff.</summary>
     private EffectFailure? backoff;
     private int lastRequest;
     private bool hasEnded;
@@ -249,10 +251,6 @@ internal sealed class RemoteScope
 
             Finish("finished", error, request.Json.Value("value"));
             _ = error is null && open.Count > 0 ? returned.CancelAsync() : null;
-        }
-        else if (Execution.Unrecorded.Refusal(request) is { } refusal)
-        {
-            Finish("cancelled", refusal);
         }
         else if (!Execution.Handlers.Any(handler => handler.TryMake(request)))
         {

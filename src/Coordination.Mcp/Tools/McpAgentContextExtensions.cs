@@ -99,7 +99,8 @@ public static class McpAgentContextExtensions
             Rules = McpResult.RulesOf(pin),
         };
         intent = pin.Scope.Count == 0 ? session.KeyedByArguments(intent, repetition) : intent;
-        var mayRepeat = session.Policy.HasHistory && (pin.Class == EffectClass.Pure || pin.ErrorMeansNotDone);
+        var mayRepeat =
+            session.Policy.HasHistory && (pin.Class == EffectClass.Pure ? !session.Defaults.RepeatsReads : pin.ErrorMeansNotDone);
         intent = mayRepeat ? session.FactGate.Admit(intent) : intent;
         return new McpResult(
             await (

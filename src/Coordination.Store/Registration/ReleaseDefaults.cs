@@ -53,7 +53,20 @@ internal sealed record ReleaseDefaults(string Release)
             FailsAtUnhandledErrors = true,
         };
 
-    public static ReleaseDefaults Newest { get; } = Release06 with { Release = "0.7", RefusesHiddenState = true, SortsSets = true, ReadsLateSettings = true };
+    public static ReleaseDefaults Newest { get; } =
+        Release06 with
+        {
+            Release = "0.7",
+            SuspendsAtBackoff = true,
+            KeepsFollowedFailures = true,
+            RepeatsReads = true,
+            RefusesUnrecordedWorkInDotNet = true,
+            CancelsAtSuspension = true,
+            OmitsReplayedLogsInDotNet = true,
+            RefusesHiddenState = true,
+            SortsSets = true,
+            ReadsLateSettings = true,
+        };
 
     public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Release06, Newest];
 
@@ -123,6 +136,24 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether a step in Python or TypeScript fails before it acts or waits, if it has done work that a replay would repeat or lose.</summary>
     public bool RefusesUnrecordedWork { get; private init; }
+
+    /// <summary>The same for a step in .NET.</summary>
+    public bool RefusesUnrecordedWorkInDotNet { get; private init; }
+
+    /// <summary>Whether a retryable failure never reaches the agent. Otherwise .NET code can catch it, and the step waits unless the code falls back.</summary>
+    public bool SuspendsAtBackoff { get; private init; }
+
+    /// <summary>Whether a cancelled call stays cancelled in later attempts, once the agent has caught the cancellation and acted.</summary>
+    public bool KeepsFollowedFailures { get; private init; }
+
+    /// <summary>Whether an equal read in .NET is made again, as one in Python or TypeScript is. Otherwise it gets the first result, and the run is marked.</summary>
+    public bool RepeatsReads { get; private init; }
+
+    /// <summary>Whether a worker's suspension reaches .NET code as a cancellation, which circuit breakers and retry policies ignore.</summary>
+    public bool CancelsAtSuspension { get; private init; }
+
+    /// <summary>Whether the loggers of .NET code drop the lines that a replay repeats.</summary>
+    public bool OmitsReplayedLogsInDotNet { get; private init; }
 
     /// <summary>Whether a read in Python or TypeScript is aborted when the code that has started it returns.</summary>
     public bool AbortsLosingReads { get; private init; }

@@ -1,5 +1,8 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Coordination.Workers;
 
+// The state of the calling flow.
 public abstract partial class AgentContext
 {
     /// <summary>
@@ -11,10 +14,20 @@ public abstract partial class AgentContext
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(name.Length, 200, nameof(name));
-        return new NamedBranch(SessionIfAny?.Scheduler.Branch(name));
+        return new FlowScope(SessionIfAny?.Scheduler.Branch(name));
     }
 
-    private sealed class NamedBranch(Action? end) : IDisposable
+    /// <summary>Whether the calling code repeats what an earlier execution of the step has done. Use it to omit logs and metrics, never to choose a call.</summary>
+    public bool IsReplaying => SessionIfAny?.Scheduler.IsReplaying is true;
+
+    /// <summary>
+    /// Declares until the result is disposed that the calling code's HTTP requests and EF Core changes are harmless, although the journal does not record
+    /// them and every replay repeats them.
+    /// </summary>
+    [SuppressMessage("Performance", "CA1822", Justification = "An agent finds it beside the other calls of its context.")]
+    public IDisposable Unrecorded() => new FlowScope(UnrecordedWork.ExemptCaller());
+
+    private sealed class FlowScope(Action? end) : IDisposable
     {
         private Action? pending = end;
 

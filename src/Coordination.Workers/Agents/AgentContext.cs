@@ -28,7 +28,7 @@ public abstract partial class AgentContext
     /// <summary>When this attempt times out, by the database clock; null if it has no limit.</summary>
     public DateTimeOffset? Deadline { get; init; }
 
-    /// <summary>A logger whose scope carries the run, step and attempt.</summary>
+    /// <summary>A logger whose scope carries the run, step and attempt. Under the defaults 0.7 it omits the lines that a replay repeats.</summary>
     public required ILogger Logger { get; init; }
 
     /// <summary>Answers to the step's questions, by question id.</summary>
@@ -136,9 +136,12 @@ public abstract partial class AgentContext
         );
     }
 
-    /// <summary>Makes a journaled call without side effects. It is retried if it fails. Once it has succeeded, later attempts of the step replay its result.</summary>
+    /// <summary>
+    /// Makes a journaled call without side effects. It is retried if it fails. Once it has succeeded, later attempts of the step replay its result. Under the
+    /// defaults 0.7 a second, equal read is made again; without them it gets the first one's result.
+    /// </summary>
     /// <param name="name">The name of the read.</param>
-    /// <param name="args">The arguments. Different arguments make a separate read.</param>
+    /// <param name="args">The arguments, which identify the read in a replay.</param>
     /// <param name="call">Makes the call.</param>
     /// <exception cref="EffectFailure">The read failed, and no further retry is allowed.</exception>
     public Task<T> Read<T>(string name, object? args, Func<CancellationToken, Task<T>> call) =>
@@ -146,7 +149,7 @@ public abstract partial class AgentContext
 
     /// <inheritdoc cref="Read{T}(string, object?, Func{CancellationToken, Task{T}})"/>
     /// <param name="tool">The read's name, timeout and retry limit (<see cref="EffectTool.MostCalls"/>). Its class is taken to be <see cref="EffectClass.Pure"/>.</param>
-    /// <param name="args">The arguments. Different arguments make a separate read.</param>
+    /// <param name="args">The arguments, which identify the read in a replay.</param>
     /// <param name="call">Makes the call.</param>
     public Task<T> Read<T>(EffectTool tool, object? args, Func<CancellationToken, Task<T>> call)
     {
@@ -238,7 +241,11 @@ public abstract partial class AgentContext
     }
 
     /// <summary>Executes the agent.</summary>
-    internal Task<T> RunAsync<T>(Func<Task<T>> agent) => SessionIfAny?.Scheduler.Root.RunAsync(agent) ?? agent();
+    internal Task<T> RunAsync<T>(Func<Task<T>> agent)
+    {
+        SessionIfAny?.Unrecorded.ThrowIfStateIsLost();
+        return SessionIfAny?.Scheduler.Root.RunAsync(agent) ?? agent();
+    }
 
     internal ChildRuns? Calls { get; init; }
 

@@ -52,6 +52,18 @@ internal sealed partial class EffectSession : IStepCommands
             NoteTurnMessage();
         }
 
+        if (request.Kind == RequestKind.Effect && EffectScope.Current is null && System.Transactions.Transaction.Current is not null)
+        {
+            UnrecordedWork.OfCaller?.Repeated(
+                $"The agent calls {request.Name} inside a TransactionScope, whose rollback the journal would not see. Open and complete the scope inside the function."
+            );
+        }
+
+        if (request.IsAct || request is { Kind: RequestKind.Question } or { Kind: RequestKind.Sleep, Name: not PendingCall.TimeLimitName })
+        {
+            Unrecorded.BeforeActOrWait();
+        }
+
         var flow = Scheduler.Current;
         if (flow.TimeLimit.CanBeCanceled)
         {
@@ -59,8 +71,7 @@ internal sealed partial class EffectSession : IStepCommands
             cancellationToken = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, flow.TimeLimit).Token;
         }
 
-        var delivered = flow.Scope.RequestAsync(flow, request, allocate, call => RunAsync(call, run), cancellationToken);
-        return SuspendableAsync(() => delivered);
+        return DeliverAsync(flow.Scope.RequestAsync(flow, request, allocate, call => RunAsync(call, run), cancellationToken));
     }
 
     /// <summary>Makes a request whose result the history keeps. The call gets an id that is the same in every execution.</summary>
@@ -221,6 +232,9 @@ internal sealed partial class EffectSession : IStepCommands
                 ArgumentsOf = request => request.Kind == RequestKind.Effect ? Find(request.Key!)?.Args : null,
                 IsUndeclared = Failures.IsOpen,
                 FellBack = Failures.FellBack,
+                KeepsFollowedFailures = Defaults.KeepsFollowedFailures,
+                OmitsReplayedLogs = Defaults.OmitsReplayedLogsInDotNet,
+                Unrecorded = Unrecorded,
                 HasMessage = request => receives.GetValueOrDefault(request.Number)?.Message is not null,
             },
             HistoryWriter.Read(Resumed)

@@ -23,6 +23,11 @@ internal sealed partial class EffectSession
             throw new InvalidOperationException("A vote belongs to no run, so it cannot receive messages.");
         }
 
+        if (timeout is not null)
+        {
+            Unrecorded.BeforeActOrWait();
+        }
+
         return ScheduleAsync(
             new Request(RequestKind.Message, name, key is null ? null : Digest.Of(key)),
             allocate: null,

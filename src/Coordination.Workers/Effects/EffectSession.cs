@@ -24,12 +24,14 @@ internal sealed partial class EffectSession
     {
         this.settings = settings;
         ResponseWatch.Begin();
+        DatabaseWatch.Begin();
         journal = new StepJournal(settings, records);
         Suspension = new Suspension(settings.Time);
         Values = new TakenValues(journal, settings.Jitter);
         Mailbox = new Mailbox(settings, journal, Suspension);
         Failures = new StepFailures(journal) { RequiresDeclarations = settings.Command.Compensating };
         Repeated = new RepeatedEffects(this);
+        Unrecorded = new UnrecordedWork(this);
         Swallowed = new SwallowedFailures(Failures);
         CutOffLoops = new CutOffLoops(Failures);
         Models = new ModelSpending(settings, journal, Failures);
@@ -64,6 +66,8 @@ internal sealed partial class EffectSession
 
     public RepeatedEffects Repeated { get; }
 
+    public UnrecordedWork Unrecorded { get; }
+
     public StepFacts Facts { get; }
 
     public FactGate FactGate { get; }
@@ -71,8 +75,8 @@ internal sealed partial class EffectSession
     /// <summary>The scheduler's lock guards it.</summary>
     public RepeatedCalls RepeatedCalls => field ??= new RepeatedCalls(this, Scheduler.History);
 
-    /// <summary>Whether a read is made again although an equal one has been made. Only the gateway's agents have this rule.</summary>
-    public bool RepeatsReads { get; set; }
+    /// <summary>Whether the agent's code runs in a gateway's program.</summary>
+    public bool IsRemote { get; set; }
 
     /// <summary>The <see cref="Wait.Answer.Rank"/> of the questions that are asked from now on. Only the gateway raises it.</summary>
     public int QuestionRank { get; set; }
@@ -115,7 +119,7 @@ internal sealed partial class EffectSession
     public EffectState? Find(string key) => ledger.Find(key);
 
     /// <summary>Whether each request for the tool that no model has made is a call of its own.</summary>
-    public bool Repeats(EffectTool tool) => RepeatsReads && tool.Class == EffectClass.Pure;
+    public bool Repeats(EffectTool tool) => tool.Class == EffectClass.Pure && (Defaults.RepeatsReads ? !tool.Once : IsRemote);
 
     /// <summary>Whether this attempt has requested the effect.</summary>
     public bool WasRequested(string key) => replay.WasRequested(key);
@@ -126,6 +130,7 @@ internal sealed partial class EffectSession
         await ledger.ResumeAsync(cancellationToken);
         Failures.Restore(Resumed, Find);
         StartHistory();
+        Suspension.CancelsCode = () => Defaults.CancelsAtSuspension && settings.HasSlot && !IsRemote;
         journal.Shown = new ShownValues(journal, Resumed);
         ledger.NoteCleanUpOfEarlierEffects();
     }
@@ -170,7 +175,11 @@ internal sealed partial class EffectSession
         }
 
         settings.Logger.CheckFailed(problem);
-        journal.AddLater(journal.Decision(JournalKind.WarningTool, problem));
+        var warning = journal.Decision(JournalKind.WarningTool, problem);
+        if (!Resumed.Any(record => (record.Tool, record.Detail) == (warning.Tool, warning.Detail)))
+        {
+            journal.AddLater(warning);
+        }
     }
 
     /// <inheritdoc cref="StepBackoff.After"/>
@@ -224,13 +233,19 @@ internal sealed partial class EffectSession
         Policy.Calling(intent.Key);
         try
         {
-            intent = Repeated.Numbered(FactGate.Admit(intent));
+            intent = FactGate.Admit(intent);
         }
         catch (EffectFailure refused)
         {
             return Task.FromException<T>(refused);
         }
 
+        if (Defaults.RepeatsReads && Repeats(intent.Tool))
+        {
+            return ReadAsync(intent, call, notes);
+        }
+
+        intent = Repeated.Numbered(intent);
         return ScheduleAsync(
             intent.Request with
             {
@@ -246,6 +261,15 @@ internal sealed partial class EffectSession
             CancellationToken.None
         );
     }
+
+    /// <summary>Makes a read under a key of its own, so that an equal one sees what has changed meanwhile.</summary>
+    public Task<T> ReadAsync<T>(EffectIntent first, Func<string, CancellationToken, Task<T>> call, CallNotes<T>? notes) =>
+        ScheduleAsync(
+            first.Request,
+            added => RepeatedCalls.Allocate(added, first, call: null, isApprovedAgain: false, isUndeclared: false),
+            pending => RequestAsync(AsRequested(first, pending.Request), call, probe: null, notes),
+            CancellationToken.None
+        );
 
     /// <summary>Like <see cref="PerformAsync"/>, for a caller that has scheduled the request itself.</summary>
     public async Task<T> RequestAsync<T>(
@@ -270,7 +294,7 @@ internal sealed partial class EffectSession
         replay.Requested(intent.Key);
         // Runs to its end even if the attempt is cancelled: the call gets the token, and its outcome must be recorded.
         Task<EffectState> Execute() =>
-            SuspendableAsync(() => CertainAsync(intent, ExecuteAsync(intent, call, probe, notes, settings.Stop)));
+            SuspendableAsync(() => WithholdAsync(intent, ExecuteAsync(intent, Watched(intent, call), probe, notes, settings.Stop)));
         try
         {
             Policy.ThrowIfFallenBack(intent);
@@ -296,50 +320,8 @@ internal sealed partial class EffectSession
         }
     }
 
-    /// <summary>Keeps the failure of an effect that may have happened from the agent, whose fallback would act a second time.</summary>
-    private async Task<EffectState> CertainAsync(EffectIntent intent, Task<EffectState> execution)
-    {
-        try
-        {
-            return await execution;
-        }
-        catch (EffectFailure failure) when (Failures.CatchingHandles && Find(intent.Key) is { } known && EffectRules.IsUncertain(known))
-        {
-            throw BackoffAfter(failure, new AgentOptions()) is { } backoff ? new SuspendSignal(backoff) : Suspension.Raise(failure);
-        }
-    }
-
-    /// <summary>Runs a call of the library and records a suspension or a shutdown that ends it, so that the agent cannot take either for a failure.</summary>
-    public async Task<T> SuspendableAsync<T>(Func<Task<T>> call)
-    {
-        try
-        {
-            return await call();
-        }
-        catch (Exception signal)
-            when (signal is SuspendSignal { Wait: { IsAwaited: false } and not Wait.CompatibleWorker }
-                || (signal is OperationCanceledException && settings.StopCause() == StopCause.Shutdown)
-            )
-        {
-            if (signal is SuspendSignal { Wait: var wait } && Scheduler.Current.Call is not null)
-            {
-                // Parallel branches go on until they wait too, so that the step is suspended with all their waits.
-                await Suspension.IdleAsync(wait, TimeSpan.Zero, CancellationToken.None);
-            }
-
-            Suspension.Raise(signal);
-            throw;
-        }
-        catch (OperationCanceledException) when (settings.StopCause() == StopCause.TimedOut)
-        {
-            // An agent that swallows this has not done what it was waiting for, so its result must not pass as complete.
-            Failures.Add(
-                "timeout",
-                new EffectFailure("step", ReasonCode.DeadlineExceeded, true, null, "The attempt timed out during a call.")
-            );
-            throw;
-        }
-    }
+    private Func<string, CancellationToken, Task<T>> Watched<T>(EffectIntent intent, Func<string, CancellationToken, Task<T>> call) =>
+        IsRemote ? call : (key, token) => Unrecorded.Entities.WatchAsync(intent.Tool.Id, call, key, token);
 
     private async Task<EffectState> ExecuteAsync<T>(
         EffectIntent intent,
@@ -403,6 +385,7 @@ internal sealed partial class EffectSession
                         return made;
                     }
 
+                    LeaveEntitiesBehind(intent);
                     if (intent.HasPartialResult?.Invoke() is true)
                     {
                         throw ReplayAfterFailure(intent.Key);

@@ -70,6 +70,7 @@ internal static class AgentInvocation
         if (effects is not null)
         {
             await effects.EndAsync();
+            effects.Scheduler.AsyncVoid.Check();
         }
 
         if (context.Suspension.Signal is { } signal)

@@ -78,7 +78,7 @@ internal sealed class StepExecutor(
             AgentType = agent.Type,
             Tenant = envelope.Tenant,
             Deadline = now + Limit(command, envelope, now),
-            Logger = logger,
+            Logger = new ReplayLogger(logger),
             Effects = effects,
             Decision = step?.Decision,
             FencingToken = command.FencingToken,

@@ -50,6 +50,9 @@ internal abstract class PendingCall(RequestState entry, CancellationToken token)
     /// <summary>Whether the agent went on to another call because of this one's end.</summary>
     public bool HasReaction { get; set; }
 
+    /// <summary>Whether the agent has acted after the call had failed or was cancelled.</summary>
+    public bool HasFallback { get; set; }
+
     /// <summary>Whether the call only limits other work, so that it never suspends the step by itself.</summary>
     public bool IsTimeLimit => Request is { Kind: RequestKind.Sleep, Name: TimeLimitName };
 

@@ -53,6 +53,15 @@ internal sealed record SchedulerSettings
     /// <summary>Called when the agent acts after it has seen a failure. The flag is true if that act is not in the history yet.</summary>
     public Action<EffectFailure, bool>? FellBack { get; init; }
 
+    /// <inheritdoc cref="ReleaseDefaults.KeepsFollowedFailures"/>
+    public bool KeepsFollowedFailures { get; init; }
+
+    /// <inheritdoc cref="ReleaseDefaults.OmitsReplayedLogsInDotNet"/>
+    public bool OmitsReplayedLogs { get; init; }
+
+    /// <summary>Lets the observers of the process find the calling flow's step.</summary>
+    public UnrecordedWork? Unrecorded { get; init; }
+
     /// <summary>Returns the recorded arguments of an effect, if the journal has them.</summary>
     public required Func<Request, byte[]?> ArgumentsOf { get; init; }
 

@@ -72,6 +72,7 @@ internal sealed partial class ScopeScheduler
                     error is not null
                     && SdkErrors.Wraps(error, call.Error!)
                     && call.Error is not EffectFailure { Retryable: false, HasFallback: true }
+                    && !(Settings.KeepsFollowedFailures && call is { HasFallback: true, HasReaction: true })
                 )
                 || (
                     call.Error is EffectFailure { Retryable: true } failure
@@ -130,7 +131,7 @@ internal sealed partial class ScopeScheduler
                 call is { Error: not EffectFailure { Retryable: true } } or { HasReaction: true, Request.BranchOfToolCall: null }
             )
             .ToHashSet();
-        withoutFallback.RemoveAll(followed.Contains);
+        withoutFallback.RemoveAll(call => call.HasFallback = followed.Contains(call));
         foreach (var failure in followed.Select(call => call.Error).OfType<EffectFailure>())
         {
             Settings.FellBack?.Invoke(failure, !act.IsKnown);
@@ -163,7 +164,7 @@ internal sealed partial class ScopeScheduler
     {
         foreach (var call in open.Where(call => call.State == CallState.Waiting))
         {
-            if (Stop.IsCancellationRequested || (isClosed && call.Waiting!.Wait.IsAwaited))
+            if (Stop.IsCancellationRequested || (isClosed && IsAbandoned(call)))
             {
                 Release(call, new OperationCanceledException(Stop));
             }
@@ -173,6 +174,10 @@ internal sealed partial class ScopeScheduler
             }
         }
     }
+
+    /// <summary>Whether a wait ends with the code. An effect's backoff does not, but nothing needs a read that has lost a race.</summary>
+    private static bool IsAbandoned(PendingCall call) =>
+        call is { Waiting.Wait.IsAwaited: true } or { Waiting.Wait: Wait.Timed, Request.Kind: RequestKind.Read or RequestKind.Model };
 
     /// <summary>Ends the calls that are not in flight, and records nothing. A replay delivers their outcomes as new events.</summary>
     private Action? Unwind()

@@ -51,6 +51,11 @@ internal sealed class StepScheduler
     public List<HistoryEntry> Unstored { get; } = [];
     public IdleWatch Idle { get; }
     public ScopeScheduler Root { get; }
+
+    public AsyncVoidGuard AsyncVoid => LazyInitializer.EnsureInitialized(ref field!, () => new AsyncVoidGuard(Settings.Suspension));
+
+    /// <summary>Whether the caller is the agent's own code, and an earlier execution has run it this far.</summary>
+    public bool IsReplaying => Current is { Call: null, Scope: var scope } && scope == Root && !Root.Replay.IsOver;
     public IEnumerable<ScopeScheduler> Scopes => bodies.Values.Prepend(Root);
 
     /// <summary>The highest number among the awaited requests that this execution has made. A replay reaches the recorded ones one by one.</summary>

@@ -5,6 +5,7 @@ using Coordination.Persistence;
 using Coordination.Workers;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -200,8 +201,19 @@ public static class WorkerServiceCollectionExtensions
         services.AddHealthChecks();
     }
 
+    /// <summary>An application that has registered its own <see cref="ILogger{TCategoryName}"/> keeps it.</summary>
+    private static void AddReplayLoggers(this IServiceCollection services)
+    {
+        var last = services.AddLogging().Last(service => service.ServiceType == typeof(ILogger<>) && !service.IsKeyedService);
+        if (last.ImplementationType == typeof(Logger<>))
+        {
+            services[services.IndexOf(last)] = ServiceDescriptor.Singleton(typeof(ILogger<>), typeof(ReplayLogger<>));
+        }
+    }
+
     private static void AddWorkers(this IServiceCollection services)
     {
+        services.AddReplayLoggers();
         services.AddSingleton<IPostConfigureOptions<WorkerOptions>>(provider => new PostConfigureOptions<WorkerOptions>(
             name: null,
             options =>

@@ -26,7 +26,11 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
     {
         if (value.Name == Source)
         {
-            value.Subscribe(this, (name, _, _) => name == Answered || (name is Sending or Failed && EffectScope.Current is not null));
+            value.Subscribe(
+                this,
+                (name, _, _) =>
+                    name == Answered || (name is Sending or Failed && (EffectScope.Current is not null || UnrecordedRequests.AreWatched))
+            );
         }
     }
 
@@ -34,6 +38,7 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
     {
         if (value.Key == Sending && Member(value.Value, "Request") is HttpRequestMessage sent)
         {
+            UnrecordedRequests.Sending(sent);
             EffectScope.Current?.Sent(sent.Method);
             EffectScope.Current?.Observed.Sending(sent.Method);
             EffectScope.Current?.Resends?.Sending(sent);

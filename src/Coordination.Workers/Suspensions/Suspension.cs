@@ -32,6 +32,12 @@ internal sealed class Suspension(TimeProvider time)
     /// <summary>Is called when the first signal has been raised.</summary>
     public Action? Raised { get; set; }
 
+    /// <summary>Returns whether the agent's code gets a wait as a cancellation, instead of the signal itself.</summary>
+    public Func<bool>? CancelsCode { get; set; }
+
+    /// <inheritdoc cref="CancelsCode"/>
+    public bool IsCancellation => CancelsCode?.Invoke() is true;
+
     /// <summary>Whether a signal has ever been raised.</summary>
     public bool IsRaised => Volatile.Read(ref isRaised);
 
@@ -115,7 +121,22 @@ internal sealed class Suspension(TimeProvider time)
         if (BlocksCaller && Signal is { } signal)
         {
             Throwing(signal, EffectScope.Current);
+            ThrowIfCancellation(signal);
             throw signal;
+        }
+    }
+
+    /// <summary>Throws a wait at the agent's code as a cancellation, because circuit breakers and retry policies count any other exception as a failure.</summary>
+    public void ThrowIfCancellation(Exception signal)
+    {
+        if (
+            signal is SuspendSignal or InputRequiredException or EffectFailure { Retryable: true }
+            && IsRaised
+            && IsCancellation
+            && Flow.Current?.Call is null
+        )
+        {
+            throw new OperationCanceledException($"{signal.Message} This is no failure: the step resumes later.", signal);
         }
     }
 

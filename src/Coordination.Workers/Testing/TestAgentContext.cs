@@ -61,7 +61,7 @@ public sealed partial class TestAgentContext : AgentContext
         return NextAttemptAsync(question.QuestionId, answer);
     }
 
-    /// <summary>Whether a question, a child run or a stop has suspended the attempt. A worker then ignores whatever the agent returns or throws.</summary>
+    /// <summary>Whether a question, a child run, a stop or a backoff has suspended the attempt. A worker then ignores whatever the agent returns or throws.</summary>
     public bool IsSuspended => Suspension.Signal is not null;
 
     /// <summary>The question that has suspended the attempt, also where the agent has caught it; null if there is none.</summary>
@@ -77,6 +77,11 @@ public sealed partial class TestAgentContext : AgentContext
         if (!IsSuspended)
         {
             Session.RetryAfter(error: null);
+        }
+
+        if (Suspension.Signal is SuspendSignal { Wait: Wait.Timed backoff } && Session.Defaults.SuspendsAtBackoff)
+        {
+            SkipTo(backoff.EndsAt!.Value);
         }
 
         await Session.FlushAsync();

@@ -17,7 +17,7 @@ public sealed class A_sleep_in_a_test
     {
         public async Task<Order> ExecuteAsync(Order order, AgentContext context, CancellationToken cancellationToken)
         {
-            for (var poll = 1; !await context.Read("shipped", new { order.Id, poll }, carrier.HasShippedAsync); poll++)
+            while (!await context.Read("shipped", new { order.Id }, carrier.HasShippedAsync))
                 await context.SleepAsync(order.PollEvery, cancellationToken);
             return order;
         }

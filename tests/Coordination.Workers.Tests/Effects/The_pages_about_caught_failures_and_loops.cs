@@ -29,7 +29,7 @@ public sealed class The_pages_about_caught_failures_and_loops
             {
                 return await context.Effect("card", EffectClass.Keyed, order, ChargeCardAsync);
             }
-            catch (EffectFailure failure) when (!failure.Retryable)
+            catch (EffectFailure)
             {
                 return await context.Effect("wallet", EffectClass.Keyed, order, ChargeWalletAsync);
             }

@@ -47,10 +47,23 @@ internal sealed class RepeatedEffects(EffectSession session)
     {
         lock (gate)
         {
-            if (!intent.IsKept || received.Add((session.Scheduler.Current.Scope, intent.Key)) || call.Recorded is not null)
+            if (received.Add((session.Scheduler.Current.Scope, intent.Key)) || call.Recorded is not null)
             {
                 return;
             }
+        }
+
+        if (!intent.IsKept)
+        {
+            if (intent is { Ordinal: > 0, Tool.Once: false })
+            {
+                session.Warn(
+                    $"The step has requested the read {intent.Tool.Id} again with equal arguments, and has got the earlier result. "
+                        + "The defaults 0.7 make it again. If one call is enough, set Once = true on its EffectTool."
+                );
+            }
+
+            return;
         }
 
         var repeat = $"The step has requested the effect {intent.Tool.Id} again with equal arguments, and it was not made again.";

@@ -2,7 +2,7 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>Allows a backoff of seconds in the slot. A longer one is thrown to the agent, and suspends the step unless the agent has a fallback.</summary>
+/// <summary>Allows a backoff of seconds in the slot. A longer one refuses the call with a retryable failure, which suspends the step.</summary>
 internal sealed class SlotGate(SessionSettings settings, StepJournal journal, StepFailures failures) : ICallGate
 {
     private static readonly TimeSpan WithSlot = TimeSpan.FromSeconds(5);
