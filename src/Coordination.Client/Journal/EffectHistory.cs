@@ -53,6 +53,9 @@ internal sealed record EffectState
     /// <summary>Calls that may have reached the target.</summary>
     public int Calls { get; init; }
 
+    /// <summary>The first calls, which had no effect according to a final failure, a person or a probe.</summary>
+    public int DismissedCalls { get; init; }
+
     /// <summary>Calls that failed or ended with an unknown outcome.</summary>
     public int Failures { get; init; }
 
@@ -149,9 +152,12 @@ internal static class EffectHistory
             record.Kind == JournalKind.Outcome
             && status is EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.Unknown
             && !JournalKind.IsInterrupted(record.Code, record.Detail);
+        var isResolved = record.Kind == JournalKind.Signal || state.Status is EffectStatus.Unknown or EffectStatus.InDoubt;
         return state with
         {
             Status = status,
+            DismissedCalls =
+                status == EffectStatus.Failed || (status == EffectStatus.NotDone && isResolved) ? state.Calls : state.DismissedCalls,
             // A manual "did not happen" resets the failure count. A probe's result does not, because the backend may still be failing.
             Failures = record.Kind == JournalKind.Signal ? 0 : state.Failures + (failed ? 1 : 0),
             EndedAt = record.At,

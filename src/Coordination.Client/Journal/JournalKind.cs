@@ -66,6 +66,9 @@ internal static partial class JournalKind
     /// <summary>The tool of a decision with the number of one use of a question's id.</summary>
     public const string QuestionTool = "question";
 
+    /// <summary>The tool of a decision whose arguments identify an HTTP request and its idempotency key. Its hash is the key of the effect.</summary>
+    public const string RequestTool = "http-request";
+
     // The tools of the values that an agent takes from its context. The value of a sleep is its end.
     public const string TimeTool = "now";
     public const string IdTool = "id";
@@ -84,6 +87,9 @@ internal static partial class JournalKind
 
     public static bool IsTakenValue(JournalRecord record) =>
         record is { Kind: Decision, Key: null, Tool: TimeTool or IdTool or RandomTool or SleepTool };
+
+    public static bool IsRequest(JournalRecord record) =>
+        record is { Kind: Decision, Key: null, Tool: RequestTool, ArgsHash: not null, Args: not null };
 
     public static bool IsQuestionNumber(JournalRecord record) => record is { Kind: Decision, Key: null, Tool: QuestionTool };
 

@@ -17,6 +17,7 @@ internal sealed class HttpGuard(Uri endpoint, int limit)
 {
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
+        EffectRequests.Exempt(request);
         var exchange = Exchange.Current;
         // A GET resumes the response to a request that was accepted earlier, so its failure says nothing about that request.
         var sender = request.Method == HttpMethod.Post ? exchange : null;

@@ -66,6 +66,8 @@ internal sealed record ReleaseDefaults(string Release)
             RefusesHiddenState = true,
             SortsSets = true,
             ReadsLateSettings = true,
+            MatchesRequests = true,
+            TrustsRefusals = true,
         };
 
     public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Release06, Newest];
@@ -130,6 +132,15 @@ internal sealed record ReleaseDefaults(string Release)
     /// is then retried after any other error.
     /// </summary>
     public bool DoubtsErrors { get; private init; }
+
+    /// <summary>
+    /// Whether each HTTP request of an effect has a key of its own and must match those of earlier calls, and whether a copy of an irreversible one is
+    /// withheld from any client. Otherwise a key belongs to an address, and the run is marked.
+    /// </summary>
+    public bool MatchesRequests { get; private init; }
+
+    /// <summary>Whether a client library's exception proves a failure if the worker has seen all requests refused.</summary>
+    public bool TrustsRefusals { get; private init; }
 
     /// <summary>Whether a step fails if it repeats an effect without saying whether that is a loop or a retry. Otherwise the run is marked.</summary>
     public bool RefusesRepeatedEffects { get; private init; }

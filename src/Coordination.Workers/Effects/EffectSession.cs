@@ -41,7 +41,7 @@ internal sealed partial class EffectSession
             IsOffline = settings.Offline is not null || settings.InPlaceOfCall is not null,
         };
         results = new CallResults(journal);
-        calls = new EffectCalls(settings, journal, ledger, ModelKeys, Failures, Suspension, results);
+        calls = new EffectCalls(settings, journal, ledger, ModelKeys, Failures, Suspension, results, Warn);
         doubts = new EffectDoubts(settings, journal, ledger, Suspension);
         replay = new ReplayGuard(settings, journal, ledger, Failures, Suspension);
         Facts = new StepFacts(this);
@@ -156,7 +156,8 @@ internal sealed partial class EffectSession
         {
             var refusal = new PermanentFailure(problem.Text, ReasonCode.ContractInvalid);
             // An agent that caught the refusal of a value would take a path that it never takes without Coordination.
-            var endsStep = problem.Loss is not null && Defaults.RefusesHiddenState && EffectScope.Current is null && Scheduler.Current.Call is null;
+            var endsStep =
+                problem.Loss is not null && Defaults.RefusesHiddenState && EffectScope.Current is null && Scheduler.Current.Call is null;
             throw endsStep ? Suspension.Raise(refusal) : refusal;
         }
 
@@ -210,14 +211,26 @@ internal sealed partial class EffectSession
         var intent = IntentOf(args);
         CallArguments.Check(this, intent, args);
         return CallArguments.RecordedUnsorted(this, intent, args) is var (recorded, hash)
-            ? IntentOf(recorded) with { RequestHash = hash }
+            ? IntentOf(recorded) with
+            {
+                RequestHash = hash,
+            }
             : Policy.AsRecorded(intent, args, IntentOf);
 
         EffectIntent IntentOf(object? value) =>
             ledger.AsRecorded(
-                EffectIntent.Of(tool.Under(settings.Command), value, settings.Tenant, settings.Command.RunId, StepOfKeys, decision, Defaults.SortsSets) with
+                EffectIntent.Of(
+                    tool.Under(settings.Command),
+                    value,
+                    settings.Tenant,
+                    settings.Command.RunId,
+                    StepOfKeys,
+                    decision,
+                    Defaults.SortsSets
+                ) with
                 {
-                    RequestHash = ArgumentHash.Of(identity ?? value, Defaults.SortsSets) + (tool.Key is null ? "" : $"@{Digest.Of(tool.Key)}"),
+                    RequestHash =
+                        ArgumentHash.Of(identity ?? value, Defaults.SortsSets) + (tool.Key is null ? "" : $"@{Digest.Of(tool.Key)}"),
                 }
             );
     }
@@ -313,7 +326,9 @@ internal sealed partial class EffectSession
             Swallowed.Note(failure);
             throw;
         }
-        catch (PermanentFailure unreadable) when (Failures.CatchingHandles && (intent.IsKept || results.EndsStep<T>(unreadable)) && Scheduler.Current.Call?.Recorded is null)
+        catch (PermanentFailure unreadable)
+            when (Failures.CatchingHandles && (intent.IsKept || results.EndsStep<T>(unreadable)) && Scheduler.Current.Call?.Recorded is null
+            )
         {
             // The call has succeeded, so the agent must not fall back as if it had failed.
             throw Suspension.Raise(unreadable);

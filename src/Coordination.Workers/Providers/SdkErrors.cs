@@ -3,12 +3,12 @@ using System.Net;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Inspects SDK exceptions. They carry the response's status in a member named <c>Status</c> or <c>StatusCode</c>, or wrap the connection error.
+/// Inspects SDK exceptions. They carry the response's status in a member such as <c>StatusCode</c>, or wrap the connection error.
 /// Google's derive from <see cref="HttpRequestException"/>, and hide its status with their own.
 /// </summary>
 internal static class SdkErrors
 {
-    private static readonly string[] Names = ["Status", "StatusCode"];
+    private static readonly string[] Names = ["Status", "StatusCode", "HttpStatusCode", "HttpStatus"];
 
     /// <summary>The failing HTTP status an exception carries; null where it has none.</summary>
     public static HttpStatusCode? StatusOf(Exception error)

@@ -43,8 +43,11 @@ internal sealed class EffectScope
     /// <summary>Hears of every HTTP 429 inside the call, with its <c>Retry-After</c>.</summary>
     public Action<TimeSpan?>? OnRateLimit { get; init; }
 
-    /// <summary>Null if the call may be repeated.</summary>
-    public ResentRequests? Resends { get; init; }
+    /// <summary>Guards the modifying requests of an effect; null for a read or a model call.</summary>
+    public EffectRequests? Guard { get; init; }
+
+    /// <summary>Whether a read's request gets a key that depends on its body.</summary>
+    public bool KeysByBody { get; init; }
 
     /// <summary>Whether the call records its events before it acts, so that the end of a later try must not replace them.</summary>
     public bool SavesOwnEvents { get; set; }
@@ -158,7 +161,7 @@ internal sealed class EffectScope
         }
     }
 
-    /// <summary>Returns a request's idempotency key: the effect key for the first write request, with a number appended for each different one.</summary>
+    /// <summary>Returns the idempotency key of a model's request, and of any under older defaults: the effect key, with a number appended for each further address.</summary>
     public string KeyOf(string request)
     {
         lock (gate)

@@ -6,7 +6,7 @@ namespace Coordination.Workers;
 
 /// <summary>
 /// Observes the responses of every <see cref="HttpClient"/> in the process through .NET diagnostics, because SDK exceptions do not expose
-/// <c>Retry-After</c>.
+/// <c>Retry-After</c>. It also puts each request of an effect to the call's <see cref="EffectRequests"/>.
 /// </summary>
 internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>
 {
@@ -15,6 +15,9 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
     private const string Answered = "System.Net.Http.Response";
     private const string Failed = "System.Net.Http.Exception";
     private static readonly Lazy<IDisposable> Watch = new(() => DiagnosticListener.AllListeners.Subscribe(new ResponseWatch()));
+
+    /// <summary>The guard's callback for the request of this async flow. The event of a request without a response does not name it.</summary>
+    private static readonly AsyncLocal<Action<HttpResponseMessage?, bool>?> Ending = new();
     private PropertyInfo? response;
 
     private ResponseWatch() { }
@@ -39,9 +42,10 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
         if (value.Key == Sending && Member(value.Value, "Request") is HttpRequestMessage sent)
         {
             UnrecordedRequests.Sending(sent);
+            // An exception of the guard reaches the sender, and the request is not sent.
+            Ending.Value = EffectScope.Current?.Guard?.AdmitToNetwork(sent);
             EffectScope.Current?.Sent(sent.Method);
             EffectScope.Current?.Observed.Sending(sent.Method);
-            EffectScope.Current?.Resends?.Sending(sent);
         }
         else if (
             value.Key == Failed
@@ -49,6 +53,8 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
         )
         {
             EffectScope.Current?.Observed.Failed(failed.Method, error);
+            Ending.Value?.Invoke(null, SentRequests.WasNotSent(error));
+            Ending.Value = null;
         }
 
         if (value.Key != Answered)
@@ -58,11 +64,11 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
 
         response ??= value.Value?.GetType().GetProperty("Response");
         var answer = response?.GetValue(value.Value) as HttpResponseMessage;
+        Ending.Value?.Invoke(answer, false);
         EffectScope.Current?.Received(answer);
         if (answer?.RequestMessage is { } request)
         {
             EffectScope.Current?.Observed.Answered(request.Method, answer.StatusCode);
-            EffectScope.Current?.Resends?.Answered(request, answer.StatusCode);
         }
 
         switch (answer)

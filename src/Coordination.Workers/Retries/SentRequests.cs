@@ -17,30 +17,38 @@ internal sealed class SentRequests
     /// <summary>Whether a request other than GET or HEAD may have had an effect.</summary>
     public bool MayHaveWritten => Volatile.Read(ref unrefusedWrites) > 0;
 
+    /// <summary>The last answer with a status of 4xx.</summary>
+    public Refusal? LastRefusal { get; private set; }
+
     public void Sending(HttpMethod method)
     {
         Interlocked.Increment(ref total);
         Count(method, 1);
     }
 
+    public static bool IsRefusal(HttpStatusCode status) => (int)status is 307 or 308 or (>= 400 and < 500 and not 408);
+
+    public static bool WasNotSent(Exception error) =>
+        error
+            is HttpRequestException
+            {
+                HttpRequestError: HttpRequestError.NameResolutionError
+                    or HttpRequestError.ConnectionError
+                    or HttpRequestError.SecureConnectionError
+            };
+
     public void Answered(HttpMethod method, HttpStatusCode status)
     {
-        if ((int)status is 307 or 308 or (>= 400 and < 500 and not 408))
+        if (IsRefusal(status))
         {
+            LastRefusal = (int)status < 400 ? LastRefusal : new Refusal(status, EffectRequests.Modifies(method));
             Refused(method);
         }
     }
 
     public void Failed(HttpMethod method, Exception error)
     {
-        if (
-            error is HttpRequestException
-            {
-                HttpRequestError: HttpRequestError.NameResolutionError
-                    or HttpRequestError.ConnectionError
-                    or HttpRequestError.SecureConnectionError
-            }
-        )
+        if (WasNotSent(error))
         {
             Refused(method);
         }
@@ -53,4 +61,6 @@ internal sealed class SentRequests
         Interlocked.Add(ref unrefused, change);
         Interlocked.Add(ref unrefusedWrites, method == HttpMethod.Get || method == HttpMethod.Head ? 0 : change);
     }
+
+    public sealed record Refusal(HttpStatusCode Status, bool IsOfWrite);
 }

@@ -3,6 +3,7 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Testing;
+using Coordination.Workers.Tests.Http;
 
 namespace Coordination.Workers.Tests.Effects;
 
@@ -51,6 +52,28 @@ public abstract partial class EffectContract
         sink.Calls.Select(call => call.Key).Distinct().Count().ShouldBe(12);
         JournalChain.Fault(await WholeJournalAsync(heir, step.RunId)).ShouldBeNull();
         wake.SetResult();
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Another_worker_sends_the_key_that_a_client_library_has_drawn_before_the_crash(bool hasHandler)
+    {
+        var step = WorkerNode.Order("charge");
+        using var provider = new Provider(Fate.Hangs);
+        using var http = hasHandler ? new HttpClient(new EffectHttpHandler(new SocketsHttpHandler())) : new HttpClient();
+        Task ChargeAsync(AgentContext context) =>
+            context.Effect(Refund, new { order = 7 }, (_, token) => provider.ChargeAsync(http, token));
+        var (_, wake) = await DyingAsync(step, ChargeAsync);
+        await provider.Hanging;
+
+        var heir = await NodeAsync("heir");
+        await heir.ExpireLeasesAsync();
+        heir.Script.Execute = (_, context, _) => ChargeAsync(context);
+        await heir.StartAsync();
+        await heir.AnswerAsync<StepCompleted>(step.RunId);
+
+        provider.Release();
+        wake.SetResult();
+        (provider.Keys.Count, provider.Acts.Count).ShouldBe((2, 1));
     }
 
     [Fact, Trait("req", "WAL-06"), Trait("req", "IDM-03")]

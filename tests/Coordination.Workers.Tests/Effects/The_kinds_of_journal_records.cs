@@ -27,6 +27,7 @@ public sealed class The_kinds_of_journal_records
     [InlineData(JournalKind.MissingTool, "missing")]
     [InlineData(JournalKind.QualityTool, "quality")]
     [InlineData(JournalKind.QuestionTool, "question")]
+    [InlineData(JournalKind.RequestTool, "http-request")]
     [InlineData(JournalKind.TimeTool, "now")]
     [InlineData(JournalKind.IdTool, "id")]
     [InlineData(JournalKind.RandomTool, "random")]

@@ -47,7 +47,7 @@ internal sealed class CallFailedException(CallVerdict verdict, Exception? cause 
 /// <item><term>name not found, connection refused, TLS refused</term><description>not done, retry</description></item>
 /// <item><term>connection broken, timeout, cancelled, a transient database error</term><description>perhaps done, retry</description></item>
 /// <item><term>an unreadable response, a bug in the calling code</term><description>perhaps done, no retry</description></item>
-/// <item><term>an SDK's exception</term><description>retry by the status it carries, else by what it wraps; perhaps done, whatever it says</description></item>
+/// <item><term>an SDK's exception</term><description>retry by the status it carries, else by what it wraps; perhaps done, until <see cref="CallEvidence"/> has weighed it</description></item>
 /// <item><term>a nested call or a child run has failed</term><description>perhaps done, until <see cref="NestedFailures"/> has judged it</description></item>
 /// <item><term>several at once</term><description>not done only if none was, retry only if each is retryable</description></item>
 /// <item><term>anything else</term><description>perhaps done, no retry</description></item>
@@ -163,7 +163,7 @@ internal static class CallErrors
             Certain = each.All(one => one.Certain),
         };
 
-    private static CallVerdict Status(HttpStatusCode status, TimeSpan? retryAfter, bool isKeyed, string? providerCode = null)
+    public static CallVerdict Status(HttpStatusCode status, TimeSpan? retryAfter, bool isKeyed, string? providerCode = null)
     {
         var said = ProviderErrors.Describe(status, providerCode);
         return (int)status switch

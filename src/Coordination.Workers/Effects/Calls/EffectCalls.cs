@@ -13,7 +13,8 @@ internal sealed class EffectCalls(
     ModelKeys models,
     StepFailures failures,
     Suspension suspension,
-    CallResults results
+    CallResults results,
+    Action<string> warn
 )
 {
     /// <summary>The maximum size of a tool's arguments that the journal stores, in bytes.</summary>
@@ -22,6 +23,7 @@ internal sealed class EffectCalls(
     private readonly DecisionGate decisions = new(settings.Command, journal, failures);
     private readonly OncePerGate oncePer = new(settings, journal, failures);
     private readonly BackendGate backends = new(settings, models, failures, suspension);
+    private readonly RequestJournal requests = new(settings, journal, ledger, warn);
     private readonly CallOutcomes outcomes = new(settings, journal, ledger, failures);
 
     /// <summary>The gates in order. A change between a gate's check and the intent's commit fails the commit, and the same gate reports it.</summary>
@@ -168,11 +170,8 @@ internal sealed class EffectCalls(
             Route = intent.Model?.Route.Index,
             OnRateLimit = intent.Model is not null && planned.Permit is { } permit ? permit.Refused : null,
             IsRepeatable = intent.Tool.Class is EffectClass.Pure or EffectClass.Idempotent or EffectClass.Keyed,
-            Resends = intent.Tool.Class is EffectClass.Probed or EffectClass.Irreversible
-                ? new ResentRequests(request =>
-                    settings.Logger.RequestResent(intent.Tool.Id, request.Method.Method, request.RequestUri?.Host)
-                )
-                : null,
+            Guard = requests.Guard(intent),
+            KeysByBody = intent is { Tool.Class: EffectClass.Pure, Model: null } && journal.Defaults.MatchesRequests,
         };
         var returned = false;
         try
@@ -186,6 +185,13 @@ internal sealed class EffectCalls(
                 throw swallowed;
             }
 
+            if ((scope.Guard?.Doubt ?? scope.Guard?.Gap) is { } gap)
+            {
+                // The function has caught the error of a request that was withheld, so its result is incomplete.
+                throw new CallFailedException(new CallVerdict(Certain: false, Retryable: true, ReasonCode.Degraded, gap));
+            }
+
+            scope.Guard?.End(hasFailed: false);
             if (!intent.IsAnnounced && settings.StopCause() == StopCause.Shutdown)
             {
                 // The read may have caught the cancellation and returned an error text. Reading again costs nothing.
@@ -198,6 +204,7 @@ internal sealed class EffectCalls(
         }
         catch (Exception error) when (error is not FailpointException && ledger.Find(intent.Key)?.Status == EffectStatus.Open)
         {
+            scope.Guard?.End(hasFailed: true);
             if (scope.SuspendedBy is { } signal)
             {
                 await outcomes.SuspendedAsync(intent, scope, signal, escaped: !returned && SdkErrors.Wraps(error, signal));
@@ -210,7 +217,10 @@ internal sealed class EffectCalls(
                 throw;
             }
 
-            await outcomes.FailedAsync(planned, error, scope, started, cancellationToken);
+            var cause = scope.Guard?.Doubt is { } doubt
+                ? new CallFailedException(new CallVerdict(Certain: false, Retryable: false, ReasonCode.NonRetryable, doubt), error)
+                : error;
+            await outcomes.FailedAsync(planned, cause, scope, started, cancellationToken);
             return NeedsNewScope(intent, error) && ledger.Find(intent.Key) is { RetryAt: { } at, Detail: var detail }
                 ? throw new SuspendSignal(new Wait.Backoff(at, detail ?? "A database call failed."))
                 : null;

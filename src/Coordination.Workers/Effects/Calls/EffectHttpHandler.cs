@@ -4,8 +4,9 @@ namespace Coordination.Workers;
 
 /// <summary>
 /// Add this handler, innermost, to the <see cref="HttpClient"/> of an agent's calls: <c>.AddHttpMessageHandler(() => new EffectHttpHandler())</c>.
-/// Inside an effect's call it sends the effect key as <c>Idempotency-Key</c> (or as the <see cref="EffectTool.KeyHeader"/>), records
-/// <c>Retry-After</c>, and does not resend a failed request: SDKs retry on their own, but only the effect may retry. Outside effects it does nothing.
+/// Inside an effect's call it gives each modifying request an idempotency key that is the same in every call, as <c>Idempotency-Key</c> or as the
+/// <see cref="EffectTool.KeyHeader"/>. It records <c>Retry-After</c>, and does not resend a request: SDKs retry on their own, but only the effect may retry.
+/// Outside effects it does nothing.
 /// </summary>
 public sealed class EffectHttpHandler : DelegatingHandler
 {
@@ -22,54 +23,120 @@ public sealed class EffectHttpHandler : DelegatingHandler
         : base(inner) { }
 
     /// <inheritdoc/>
-    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+        ScopeOf(request) is { } scope
+            ? GuardAsync(scope, request, () => base.SendAsync(request, cancellationToken), cancellationToken)
+            : base.SendAsync(request, cancellationToken);
+
+    /// <inheritdoc/>
+    protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        if (EffectScope.Current is not { } scope)
+        var scope = ScopeOf(request);
+        if (scope?.Guard is not { IsStrict: true })
         {
-            return await base.SendAsync(request, cancellationToken);
+            // Under older defaults a key here would renumber the keys of the call's asynchronous requests.
+            scope?.Guard?.NoteUnkeyed(request);
+            return base.Send(request, cancellationToken);
         }
 
+        return GuardAsync(scope, request, () => Task.FromResult(base.Send(request, cancellationToken)), cancellationToken)
+            .GetAwaiter()
+            .GetResult();
+    }
+
+    /// <summary>Returns null outside a call, and below another handler of this type.</summary>
+    private static EffectScope? ScopeOf(HttpRequestMessage request) =>
+        EffectScope.Current is { } scope && scope.Guard?.Handled(request) is null ? scope : null;
+
+    private static async Task<HttpResponseMessage> GuardAsync(
+        EffectScope scope,
+        HttpRequestMessage request,
+        Func<Task<HttpResponseMessage>> send,
+        CancellationToken cancellationToken
+    )
+    {
         var what = $"{request.Method} {request.RequestUri}";
-        if (scope.FailureOf(what) is { } before)
+        var modifies = EffectRequests.Modifies(request.Method);
+        var isMatched = modifies && scope.Guard is { IsStrict: true };
+        var needsKey = modifies && !isMatched && !request.Headers.Contains(scope.KeyHeader);
+        var body =
+            modifies && scope.KeysByBody
+                ? await new RequestBodies().HashAsync(request.Content, isThorough: true).ConfigureAwait(false)
+                : null;
+        if (!isMatched && scope.FailureOf(what + body) is { } before)
         {
-            return before.Error is { } thrown
-                ? throw new HttpRequestException(
-                    $"{what} already failed in this call and was not sent again: the effect controls retries.",
-                    thrown
-                )
-                : new HttpResponseMessage(before.Status) { RequestMessage = request, Content = ContentOf(before) };
+            return Again(what, request, before);
         }
 
-        if (request.Method != HttpMethod.Get && request.Method != HttpMethod.Head && !request.Headers.Contains(scope.KeyHeader))
+        var key =
+            !needsKey ? null
+            : !scope.KeysByBody ? scope.KeyOf(what)
+            : body is null ? null
+            : $"{scope.Key}-{Digest.Of(what + body)[..11]}";
+        var admission = scope.Guard is null ? null : await scope.Guard.AdmitInHandlerAsync(request, key).ConfigureAwait(false);
+        if (admission is (var original, IsWithheld: true))
         {
-            request.Headers.Add(scope.KeyHeader, scope.KeyOf(what));
+            return original.Failure is { } failure ? Again(what, request, failure) : throw EffectRequests.Withheld(original);
         }
 
+        if (key is not null && !request.Headers.Contains(scope.KeyHeader))
+        {
+            request.Headers.Add(scope.KeyHeader, key);
+        }
+
+        var admitted = admission?.Request;
+        EffectRequests.Handling(admitted);
         scope.ThrowIfLost();
         scope.Sent(request.Method);
         scope.Handled.Sending(request.Method);
-
+        HttpResponseMessage response;
         try
         {
-            var response = await base.SendAsync(request, cancellationToken);
+            response = await send().ConfigureAwait(false);
             scope.Received(response);
             scope.Handled.Answered(request.Method, response.StatusCode);
             if ((int)response.StatusCode is 408 or 425 or 429 or >= 500)
             {
                 var failed = new FailedRequest(response.StatusCode, Taken(response.Headers), null);
-                scope.Failed(what, failed with { Body = await BodyAsync(response, cancellationToken) });
+                Failed(failed with { Body = await BodyAsync(response, cancellationToken).ConfigureAwait(false) });
             }
-
-            return response;
         }
         catch (Exception error)
         {
             // This includes an SDK's own timeout, after which the SDK would retry.
-            scope.Failed(what, new FailedRequest(default, null, error));
+            Failed(new FailedRequest(default, null, error));
             scope.Handled.Failed(request.Method, error);
+            Ended(null, SentRequests.WasNotSent(error));
             throw;
         }
+
+        Ended(response, wasNotSent: false);
+        return response;
+
+        void Failed(FailedRequest how)
+        {
+            scope.Failed(what + body, how);
+            admitted?.Failure = how;
+            admitted?.FailedAt = OutgoingRequest.HostOf(request);
+        }
+
+        void Ended(HttpResponseMessage? answer, bool wasNotSent)
+        {
+            if (admitted is not null)
+            {
+                scope.Guard!.Ended(admitted, answer, wasNotSent);
+            }
+        }
     }
+
+    /// <summary>Repeats the failure of a request, instead of sending it again.</summary>
+    private static HttpResponseMessage Again(string what, HttpRequestMessage request, FailedRequest before) =>
+        before.Error is { } thrown
+            ? throw new HttpRequestException(
+                $"{what} already failed in this call and was not sent again: the effect controls retries.",
+                thrown
+            )
+            : new HttpResponseMessage(before.Status) { RequestMessage = request, Content = ContentOf(before) };
 
     /// <summary>Buffers an error's body, so that the SDK reads the provider's error code on its own retries, too.</summary>
     private static async Task<(byte[], MediaTypeHeaderValue?)?> BodyAsync(HttpResponseMessage response, CancellationToken cancellationToken)
@@ -81,8 +148,11 @@ public sealed class EffectHttpHandler : DelegatingHandler
 
         try
         {
-            await response.Content.LoadIntoBufferAsync(MaxErrorBody, cancellationToken);
-            return (await response.Content.ReadAsByteArrayAsync(cancellationToken), response.Content.Headers.ContentType);
+            await response.Content.LoadIntoBufferAsync(MaxErrorBody, cancellationToken).ConfigureAwait(false);
+            return (
+                await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false),
+                response.Content.Headers.ContentType
+            );
         }
         catch (Exception error) when (error is HttpRequestException or IOException)
         {

@@ -1,3 +1,4 @@
+using System.Net;
 using Coordination.Contracts;
 
 namespace Coordination.Workers;
@@ -18,6 +19,20 @@ internal static class CallEvidence
         }
 
         var sent = scope.Requests;
+        if (defaults.TrustsRefusals && !verdict.Certain && SeenRefusal(verdict, error, sent) is { } status)
+        {
+            var refusal = CallErrors.Status(status, scope.RetryAfter, tool.Class == EffectClass.Keyed, ProviderErrors.CodeOf(error));
+            return refusal with { Detail = verdict.Text is null ? refusal.Detail : verdict.Detail };
+        }
+
+        if (verdict.Text is not null && error is ArgumentException)
+        {
+            verdict = verdict with
+            {
+                Detail = $"{Text.Bounded(verdict.Detail!, 400)} If the function has not acted, throw PermanentFailure instead.",
+            };
+        }
+
         var isDoubted = verdict.Certain && !IsDeclared(error) && (defaults.DoubtsErrors ? !sent.AreAllRefused : sent.MayHaveWritten);
         if (isDoubted)
         {
@@ -47,6 +62,21 @@ internal static class CallEvidence
                 IsUnexplained: tool is { Class: EffectClass.Pure, FailsFast: false } && verdict.Text is not null
             ),
         };
+
+    /// <summary>
+    /// Returns the status of the refusal that the error reports, if every request of the call was refused. An error without a status counts only after a
+    /// refused write: a function may check with a GET that something is absent, and then create it without HTTP.
+    /// </summary>
+    private static HttpStatusCode? SeenRefusal(CallVerdict verdict, Exception error, SentRequests sent) =>
+        sent is { AreAllRefused: true, LastRefusal: { } last }
+        && error is not (AggregateException or CallFailedException)
+        && (
+            SdkErrors.CauseWithStatus(error) is { } cause
+                ? SdkErrors.StatusOf(cause) == last.Status
+                : verdict.Text is not null && last.IsOfWrite
+        )
+            ? last.Status
+            : null;
 
     /// <summary>Whether the function, or the library's own client, has said that nothing was executed.</summary>
     private static bool IsDeclared(Exception error) =>
