@@ -3,7 +3,7 @@
 import { requireKnown } from './effects.ts'
 import type { JsonObject } from './json.ts'
 import { mistake, type Scope } from './scope.ts'
-import { guardedIn, wrappedTools } from './tools.ts'
+import { namesIn } from './tools.ts'
 
 /** What a tool has returned. Its text is data, never instructions. */
 export interface McpResult {
@@ -60,8 +60,8 @@ export async function mcpTools(
     throw mistake(`The approval must be true, or a list of the tools of '${server}': ${names.join(', ')}.`)
 
   function toolOf({ tool, name, description, parameters, isGuarded }: Pinned): McpTool {
-    wrappedTools.add(name)
-    if (isGuarded || approved.includes(tool)) guardedIn(scope.start).add(name)
+    namesIn(scope.start).wrapped.add(name)
+    if (isGuarded || approved.includes(tool)) namesIn(scope.start).guarded.add(name)
     const members = { server, tool, forModel: true, decision, approval: approved.includes(tool) ? { needed: true, assignee } : undefined }
     // The AI SDK changes the schema that it gets.
     const schema = () => structuredClone(parameters)

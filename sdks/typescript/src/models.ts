@@ -7,7 +7,7 @@ import type { JsonObject } from './json.ts'
 import { idHeaders, responseFor } from './model-errors.ts'
 import type { StartMessage } from './protocol.ts'
 import { activeScope, currentScope, type Pending, type Scope } from './scope.ts'
-import { guardedIn, wrappedTools } from './tools.ts'
+import { knownTo } from './tools.ts'
 
 /** The options of `new OpenAI`, `new Anthropic`, and the AI SDK's `createOpenAI` and `createAnthropic`. */
 export interface ModelOptions {
@@ -44,11 +44,9 @@ export function modelOptions(start: StartMessage | undefined, backend: string): 
       try {
         init.signal?.throwIfAborted()
         const request = requestOf(input, init)
-        const wrapped = wrappedTools.size > 0 ? { wrappedTools: [...wrappedTools] } : {}
         const scope = currentScope(start)
-        const guardedTools = [...guardedIn(undefined), ...guardedIn(scope.start)]
-        const guarded = guardedTools.length > 0 ? { guardedTools } : {}
-        const call = new Call(scope, { backend, ...request, ...wrapped, ...guarded }, init.signal)
+        const tools = { wrappedTools: knownTo(scope.start, 'wrapped'), guardedTools: knownTo(scope.start, 'guarded') }
+        const call = new Call(scope, { backend, ...request, ...tools }, init.signal)
         const isStreamed = (JSON.parse(request.body) as JsonObject).stream
         return await (isStreamed ? call.streamed('x-stainless-lang' in request.headers) : call.whole())
       } catch (error) {

@@ -181,7 +181,8 @@ export class Scope {
   notify(op: string, members: JsonObject = {}): number {
     if (!members.error) this.unrecorded.checkIds(op, () => encode(members))
     for (const problem of this.unrecorded.unreported.splice(0)) this.#append('unrecorded', { problem })
-    return this.#append(op, members)
+    const { changed } = this.unrecorded
+    return this.#append(op, op === 'return' && changed ? { ...members, changed } : members)
   }
 
   /** Ends the scope with this error, whatever its code does next. */

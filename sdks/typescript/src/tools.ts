@@ -5,7 +5,8 @@ import type { EffectCall, EffectClass, EffectOptions, Fact } from './effects.ts'
 import type { Plain } from './json.ts'
 import type { StartMessage } from './protocol.ts'
 import { afterEffect, read } from './results.ts'
-import { mistake, type Scope } from './scope.ts'
+import { activeScope, mistake, ownFlow, type Scope } from './scope.ts'
+import { watchContexts } from './unrecorded.ts'
 
 /** The compiler first checks the options without knowing the arguments. */
 type PathOf<Name extends string> = [Name] extends [never] ? string : Name | `${Name}.${string}`
@@ -29,17 +30,26 @@ export interface ToolOptions<Args> extends EffectOptions {
   default?: { afterMs: number; answer: boolean }
 }
 
-/** The names of the program's wrapped tools. A framework that answers a call of one has not run its function. */
-export const wrappedTools = new Set<string>()
+/** The names of all wrapped tools, and of those that have a guard or an approval. */
+interface ToolNames {
+  wrapped: Set<string>
+  guarded: Set<string>
+}
 
-const guardedInProgram = new Set<string>()
-const guardedInSteps = new WeakMap<StartMessage, Set<string>>()
+const atModuleLevel: ToolNames = { wrapped: new Set(), guarded: new Set() }
+const inSteps = new WeakMap<StartMessage, ToolNames>()
 
-/** Returns the set for the names of a step's tools that have a guard or an approval, or else that of the tools at module level. */
-export function guardedIn(start: StartMessage | undefined): Set<string> {
-  if (!start) return guardedInProgram
-  if (!guardedInSteps.has(start)) guardedInSteps.set(start, new Set())
-  return guardedInSteps.get(start)!
+/** Returns the sets for the names of a step's tools, or else for those at module level. */
+export function namesIn(start: StartMessage | undefined): ToolNames {
+  if (!start) return atModuleLevel
+  if (!inSteps.has(start)) inSteps.set(start, { wrapped: new Set(), guarded: new Set() })
+  return inSteps.get(start)!
+}
+
+/** Returns the names that count for a step. Another step may have wrapped a different function under one name. */
+export function knownTo(start: StartMessage | undefined, kind: keyof ToolNames): string[] | undefined {
+  const names = new Set([...atModuleLevel[kind], ...namesIn(start)[kind]])
+  return names.size > 0 ? [...names] : undefined
 }
 
 /** Checks the tool's options, and returns the function that makes its requests. */
@@ -52,13 +62,22 @@ export function toolCaller<Args, T>(
 ): (scope: Scope, args: Args, injected: unknown[]) => Promise<Plain<T> | string> {
   if (typeof call !== 'function') throw mistake(`The tool '${name}' takes a function as its third argument.`)
   const tool = toolMembers(name, effectClass, options)
-  wrappedTools.add(name)
-  if (approval !== false || options.requires) guardedIn(start).add(name)
+  namesIn(start).wrapped.add(name)
+  if (approval !== false || options.requires) namesIn(start).guarded.add(name)
   const terms = { assignee, default: fallback && { ...fallback, afterMs: milliseconds(fallback.afterMs) } }
+  const isAllowed = ownFlow()?.allowsUnrecorded
   return async (scope, args, injected) => {
     scope.guards.toolCalled(name, options.scope ?? [], args)
     const members = { tool, args, approval: approval === false ? undefined : { ...terms, needed: isNeeded(name, approval, args) } }
-    const functions = functionsOf(effect => call(args, { ...effect, injected }))
+    const watched = isAllowed || ownFlow()?.allowsUnrecorded ? [] : injected
+    const functions = functionsOf(async effect => {
+      const hasChanged = watchContexts(watched)
+      try {
+        return await call(args, { ...effect, injected })
+      } finally {
+        if (hasChanged()) activeScope()?.unrecorded.changedContext(name)
+      }
+    })
     const pending = scope.open<{ text?: string; value?: unknown }>('tool', members, { functions })
     const result = await pending.result
     return result.text ?? afterEffect(scope, () => supplyFacts(pending, options, read(scope, result.value ?? null) as Plain<T>))

@@ -2,7 +2,8 @@
 
 import { once } from 'node:events'
 import { createOpenAI } from '@ai-sdk/openai'
-import { tool as frameworkTool, ToolLoopAgent } from 'ai'
+import { Agent, tool as agentsTool, OpenAIChatCompletionsModel, type RunContext, Runner } from '@openai/agents'
+import { tool as frameworkTool, generateText, ToolLoopAgent } from 'ai'
 import OpenAI from 'openai'
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
@@ -12,6 +13,7 @@ import { gatewayFor } from './scripted-gateway.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 
+const runner = new Runner({ tracingDisabled: true })
 const mails: string[] = []
 
 function lookUp({ order }: { order: string }) {
@@ -19,15 +21,19 @@ function lookUp({ order }: { order: string }) {
   return { run: currentContext().runId }
 }
 
-const loop = new ToolLoopAgent({
-  model: createOpenAI(model('local')).chat('m'),
+const chat = createOpenAI(model('local')).chat('m')
+const finder = new ToolLoopAgent({
+  model: chat,
+  tools: { lookUp: frameworkTool({ inputSchema: z.object({ order: z.string() }), execute: tool('lookUp', 'pure', lookUp) }) },
+})
+const mailer = new ToolLoopAgent({
+  model: chat,
   tools: {
-    lookUp: frameworkTool({ inputSchema: z.object({ order: z.string() }), execute: tool('lookUp', 'pure', lookUp) }),
     sendMail: frameworkTool({ inputSchema: z.object({ text: z.string() }), execute: async ({ text }) => (mails.push(text), 'sent') }),
   },
 })
 
-const clerk = (options: Pick<AgentOptions, 'tools'> = {}) =>
+const clerk = (loop: typeof finder | typeof mailer = finder, options: Pick<AgentOptions, 'tools'> = {}) =>
   agent('clerk.v1', options, async (_, ctx) => {
     const { text } = await loop.generate({ prompt: 'Help me.' })
     await ctx.sleep(3_600_000)
@@ -49,16 +55,63 @@ test("it serves every run, and the model reads the text of a tool's error", asyn
   }
 })
 
-test('a tool that is not wrapped stops the step before a replay runs it again', async () => {
-  const served = clerk()
-  await using host = await TestHost.start([served], { defaults: '0.7', models: { local: mailing }, replay: false })
+test.each(['auto', { type: 'tool', toolName: 'sendMail' }] as const)(
+  'a tool that is not wrapped stops the step before the model is called',
+  async toolChoice => {
+    const served = agent(
+      'clerk.v1',
+      {},
+      async () => (await generateText({ model: chat, prompt: 'Hi.', tools: mailer.tools, toolChoice })).text,
+    )
+    await using host = await TestHost.start([served], { defaults: '0.7', models: { local: mailing } })
+
+    await expect(host.runToEnd(await host.submit(served, {}))).rejects.toThrow("'sendMail' would run outside the journal")
+    expect(await host.modelRequests('local')).toEqual([])
+  },
+)
+
+test('a handoff needs no declaration', async () => {
+  const served = agent('desk.v1', {}, async (_, ctx) => {
+    const shared = new OpenAIChatCompletionsModel(new OpenAI(ctx.model('local')), 'm')
+    const reception = new Agent({ name: 'reception', model: shared, handoffs: [new Agent({ name: 'teller', model: shared })] })
+    return (await runner.run(reception, 'Hi.')).finalOutput
+  })
+  const local = [{ tool: 'transfer_to_teller', arguments: {} }, 'Done.']
+  await using host = await TestHost.start([served], { defaults: '0.7', models: { local } })
+
+  expect(await host.runToEnd(await host.submit(served, {}))).toBe('Done.')
+})
+
+test.each([
+  ['0.7', ['tea'], "'add' has changed its framework's context"],
+  ['0.7', [], 'Added.'],
+  ['0.6', ['tea'], 'Added.'],
+] as const)('a tool that changes the context of its run stops the step: %s, %j', async (defaults, items, expected) => {
+  const served = agent('shop.v1', {}, async (_, ctx) => {
+    const execute = ctx.tool('add', 'pure', (_args: object, { injected }) =>
+      (injected[0] as RunContext<{ cart: string[] }>).context.cart.push(...items),
+    )
+    const tools = [agentsTool({ name: 'add', description: 'Adds.', parameters: z.object({}), execute })]
+    const shop = new Agent({ name: 'shop', model: new OpenAIChatCompletionsModel(new OpenAI(ctx.model('local')), 'm'), tools })
+    const { finalOutput } = await runner.run(shop, 'Hi.', { context: { cart: [] } })
+    await ctx.sleep(3_600_000)
+    return finalOutput
+  })
+  await using host = await TestHost.start([served], { defaults, models: { local: [{ tool: 'add', arguments: {} }, 'Added.'] } })
+
+  expect(await host.runToEnd(await host.submit(served, {})).catch(String)).toContain(expected)
+})
+
+test('under older defaults, a tool that is not wrapped stops the step before a replay runs it again', async () => {
+  const served = clerk(mailer)
+  await using host = await TestHost.start([served], { defaults: '0.6', models: { local: mailing }, replay: false })
 
   await expect(host.runToEnd(await host.submit(served, {}))).rejects.toThrow("'sendMail' has run outside the journal")
   expect(mails).toEqual(['Hi'])
 })
 
 test('a tool can be declared harmless', async () => {
-  const served = clerk({ tools: { sendMail: 'pure' } })
+  const served = clerk(mailer, { tools: { sendMail: 'pure' } })
   await using host = await TestHost.start([served], { defaults: '0.7', models: { local: mailing } })
 
   expect(await host.runToEnd(await host.submit(served, {}))).toBe('Sent.')

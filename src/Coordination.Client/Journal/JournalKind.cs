@@ -60,6 +60,9 @@ internal static partial class JournalKind
     /// <summary>The tool of a decision with what the agent has declared missing from its result.</summary>
     public const string MissingTool = "missing";
 
+    /// <summary>The tool of a decision whose detail is the key of a tool call that has ended its loop.</summary>
+    public const string LoopEndTool = "loop-end";
+
     /// <summary>The tool of a decision with the judgement of a model's response.</summary>
     public const string QualityTool = "quality";
 

@@ -50,14 +50,10 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
             return;
         }
 
-        var harmless = request
-            .Execution.Agent.Value("tools")
-            .AsMembers()
-            .Where(tool => tool.Value.ValueEquals("pure"))
-            .Select(tool => tool.Name);
         var unwrapped = tools
             .Intersect(wire.Options().Tools?.Select(tool => tool.Name) ?? [])
-            .Except([.. harmless, .. request.Json.Texts("wrappedTools")]);
+            .Except(request.Json.Texts("wrappedTools"))
+            .Where(name => !request.Context.Session.Settings.IsPureTool(name));
         foreach (var name in unwrapped.Select(name => Text.Bounded(name, 100)))
         {
             request.Context.Session.Unrecorded.Repeated(
@@ -72,9 +68,21 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
         var (json, session) = (request.Json, request.Context.Session);
         var wire = new WireRequest(WireFormat.Named(json.Text("format")), json.Text("body"));
         ToolContainment.RequireExempt(session, wire.ToolsOtherThan(json.Texts("guardedTools")));
+        var options = OptionsOf(request);
+        if (session.Defaults.JudgesOfferedTools)
+        {
+            OfferedTools.RequirePure(
+                session,
+                wire.Functions(options.Headers.FirstOrDefault(header => header.Name == "user-agent").Value)
+                    .Except(json.Texts("wrappedTools")),
+                "Wrap its function with ctx.tool under this name, before the model is called. "
+                    + "If it only calls the context or has no function, name it as 'pure' in the agent's option tools."
+            );
+        }
+
         ReportUnjournaledTools(request, wire);
         var relay = new StreamRelay(request, wire, keepsEvents: session.Defaults.HonorsClientOptions);
-        var call = new WireCall(wire, OptionsOf(request))
+        var call = new WireCall(wire, options)
         {
             Schema = session.Defaults.RepairsStructuredOutput ? wire.AnswerSchema : null,
             Seen = session.Defaults.HonorsClientOptions ? relay.Seen : null,

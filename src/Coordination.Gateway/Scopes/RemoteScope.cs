@@ -249,6 +249,11 @@ internal sealed class RemoteScope
                 EffectScope.Current?.Unrecordable = Text.Bounded(cause, 400);
             }
 
+            if (isCall && request.Json.TextOrNull("changed") is { } problem)
+            {
+                ToolRequests.ReportChangedContext(request.Context.Session, problem);
+            }
+
             Finish("finished", error, request.Json.Value("value"));
             _ = error is null && open.Count > 0 ? returned.CancelAsync() : null;
         }

@@ -113,6 +113,9 @@ internal sealed class WireRequest
             select name ?? type ?? "tools"
         ).Concat(OtherToolMembers.Where(name => body.At(name).ValueKind is JsonValueKind.Object or JsonValueKind.Array));
 
+    /// <inheritdoc cref="OfferedFunctions"/>
+    public IEnumerable<string> Functions(string? userAgent) => Format.Generates ? OfferedFunctions.In(body, userAgent) : [];
+
     /// <summary>Returns the body for a model, which may be a fallback.</summary>
     public string BodyFor(string? model, List<ChatMessage> repair, bool addsUsage)
     {

@@ -60,6 +60,9 @@ internal sealed record ReleaseDefaults(string Release)
             SuspendsAtBackoff = true,
             KeepsFollowedFailures = true,
             RepeatsReads = true,
+            JudgesOfferedTools = true,
+            RepeatsToolCalls = true,
+            WatchesToolContexts = true,
             RefusesUnrecordedWorkInDotNet = true,
             CancelsAtSuspension = true,
             OmitsReplayedLogsInDotNet = true,
@@ -165,6 +168,18 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether the loggers of .NET code drop the lines that a replay repeats.</summary>
     public bool OmitsReplayedLogsInDotNet { get; private init; }
+
+    /// <summary>Whether a step fails before it offers a model a tool that would bypass the journal or a kernel's filters. Otherwise the run is marked.</summary>
+    public bool JudgesOfferedTools { get; private init; }
+
+    /// <summary>
+    /// Whether a tool loop makes every call of an unwrapped function, and runs Agent Framework's tools for session state in every replay. A model's
+    /// equal calls in one answer are then also no single call if another act lies between them.
+    /// </summary>
+    public bool RepeatsToolCalls { get; private init; }
+
+    /// <summary>Whether a step in Python or TypeScript loses state if a tool changes its framework's context. Otherwise the run is only marked.</summary>
+    public bool WatchesToolContexts { get; private init; }
 
     /// <summary>Whether a read in Python or TypeScript is aborted when the code that has started it returns.</summary>
     public bool AbortsLosingReads { get; private init; }

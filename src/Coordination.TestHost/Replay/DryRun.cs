@@ -66,6 +66,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
             Definition = agent.JournaledDefinition,
             ContinuesFrom = agent.ContinuedDefinitions,
             UnguardedTools = agent.Options.UnguardedIfContained,
+            IsPureTool = agent.Options.IsPureTool,
             KnownDefaults = agent.KnownDefaults,
             Policy = ReplayPolicies.For(agent.Options.ChosenStrictReplay),
             KeepModelAnswers = agent.Options.KeepModelAnswers,

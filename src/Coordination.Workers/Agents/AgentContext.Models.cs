@@ -7,8 +7,9 @@ public abstract partial class AgentContext
 {
     /// <summary>
     /// Wraps a model so that its responses are journaled: later attempts of the step replay them instead of calling it again. Tokens and cost count toward the
-    /// run. For tool calls use <see cref="ToolLoop"/>, or put this client below your own function invocation, so that every iteration is recorded separately.
+    /// run. For tool calls use <see cref="ToolLoop(IChatClient, ModelPrice)"/>, or put this client below your own function invocation, so that every iteration is recorded separately.
     /// </summary>
+    /// <remarks>Under the defaults 0.7, a call with tools fails the step if a function is not wrapped, or if the provider's client invokes functions itself.</remarks>
     /// <param name="client">The provider's client. The effect controls retries: add <see cref="EffectHttpHandler"/> to its HTTP pipeline to block the SDK's own.</param>
     /// <param name="price">The price by which cost is recorded; null records only tokens.</param>
     public IChatClient Model(IChatClient client, ModelPrice? price = null) =>
@@ -36,14 +37,23 @@ public abstract partial class AgentContext
             : generator;
     }
 
+#pragma warning disable RS0027 // The other overload needs three arguments, so no call is ambiguous.
     /// <summary>
     /// Returns a journaled model that executes the tool calls of <see cref="ChatOptions.Tools"/> until it has a final response. Every iteration and every
     /// call is recorded. A function that did not come from <c>Tool</c> or <see cref="ReadTool(AIFunction)"/> counts as irreversible, and an
-    /// <see cref="ApprovalRequiredAIFunction"/> asks a person first. A failure that the model cannot remedy ends the conversation.
+    /// <see cref="ApprovalRequiredAIFunction"/> asks a person first. A failure that the model cannot remedy ends the conversation. A function's
+    /// <see cref="IServiceProvider"/> has the step's services.
     /// </summary>
     /// <param name="client">The provider's client, which the loop does not dispose; or a pipeline over <see cref="Model"/>, which keeps its own price.</param>
     /// <param name="price">The price by which cost is recorded; null records only tokens.</param>
-    public FunctionInvokingChatClient ToolLoop(IChatClient client, ModelPrice? price = null)
+    public FunctionInvokingChatClient ToolLoop(IChatClient client, ModelPrice? price = null) => ToolLoop(client, price, services: null);
+#pragma warning restore RS0027
+
+    /// <summary>Like <see cref="ToolLoop(IChatClient, ModelPrice)"/>, for functions that need other services than the step's.</summary>
+    /// <param name="client">The provider's client, or a pipeline over <see cref="Model"/>.</param>
+    /// <param name="price">The price by which cost is recorded; null records only tokens.</param>
+    /// <param name="services">What a function gets as its <see cref="IServiceProvider"/>; null: the step's services.</param>
+    public FunctionInvokingChatClient ToolLoop(IChatClient client, ModelPrice? price, IServiceProvider? services)
     {
         ArgumentNullException.ThrowIfNull(client);
         if (client.GetService<FunctionInvokingChatClient>() is not null)
@@ -59,7 +69,8 @@ public abstract partial class AgentContext
                 ? new JournaledChatClient(client, Session, price) { OwnsInner = false }
                 : client,
             Session,
-            Questions.ApproveAsync
+            Questions.ApproveAsync,
+            services ?? ServicesIfAny
         );
     }
 
@@ -80,9 +91,24 @@ public abstract partial class AgentContext
     public AIFunction ReadTool(Delegate method, string? name = null, string? description = null) =>
         ReadTool(AIFunctionFactory.Create(method, name, description));
 
+#pragma warning disable CA1822 // It belongs beside the other wrappers.
+    /// <summary>
+    /// Marks a model's function as a part of the agent's own code: the journal does not record it, and every replay runs it again. Use it for a function that
+    /// only calls this context, or changes the step's memory, such as a cart, an agent's session or the tools of its loop.
+    /// </summary>
+    public AIFunction UnrecordedTool(AIFunction function) => new UnrecordedFunction(function);
+#pragma warning restore CA1822
+
+    /// <inheritdoc cref="UnrecordedTool(AIFunction)"/>
+    /// <param name="method">The method that the tool calls.</param>
+    /// <param name="name">The name that the model sees; null: the method's name without <c>Async</c>.</param>
+    /// <param name="description">The description that the model sees; null: the method's <c>Description</c> attribute.</param>
+    public AIFunction UnrecordedTool(Delegate method, string? name = null, string? description = null) =>
+        UnrecordedTool(AIFunctionFactory.Create(method, name, description));
+
     /// <summary>
     /// Wraps a function as a tool whose calls are effects of this step. The model is told of failures that it can remedy. Other failures are thrown
-    /// and end the conversation of a <see cref="ToolLoop"/>.
+    /// and end the conversation of a <see cref="ToolLoop(IChatClient, ModelPrice)"/>.
     /// </summary>
     /// <exception cref="ArgumentException">The tool needs a probe, which a function cannot supply.</exception>
     /// <param name="function">The function that the tool calls.</param>
@@ -128,7 +154,7 @@ public abstract partial class AgentContext
     /// <paramref name="check"/>. If it is rejected, the model is told why and asked once more. An iteration that offers tools has the schema in its prompt
     /// instead of a response format.
     /// </summary>
-    /// <param name="client">The provider's client; or a <see cref="ToolLoop"/>, which keeps its own price.</param>
+    /// <param name="client">The provider's client; or a <see cref="ToolLoop(IChatClient, ModelPrice)"/>, which keeps its own price.</param>
     /// <param name="messages">The prompt.</param>
     /// <param name="check">Returns what is wrong with the value, for the model to read, or null if the value is valid.</param>
     /// <param name="options">The model's options; the response format is set here.</param>

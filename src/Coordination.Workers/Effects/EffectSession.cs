@@ -83,6 +83,8 @@ internal sealed partial class EffectSession
 
     public ModelKeys ModelKeys { get; }
 
+    public LoopState Loops => LazyInitializer.EnsureInitialized(ref field!, () => new(this));
+
     public Conversations Conversations => LazyInitializer.EnsureInitialized(ref field!);
 
     /// <summary>Whether the agent can take only one call that needs approval from an answer, as those of a hosted workflow do.</summary>

@@ -60,6 +60,9 @@ internal sealed record SessionSettings
     /// <summary>The tools that a contained agent exempts; null if the agent is not contained.</summary>
     public IReadOnlyCollection<string>? UnguardedTools { get; init; }
 
+    /// <inheritdoc cref="AgentOptions.IsPureTool"/>
+    public Func<string, bool> IsPureTool { get; init; } = _ => false;
+
     /// <summary>Whether <see cref="EffectSession.WarnOrRefuse"/> refuses; null if the step's defaults decide.</summary>
     public bool? StrictChecks { get; init; }
 

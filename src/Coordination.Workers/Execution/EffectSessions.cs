@@ -63,6 +63,7 @@ internal sealed class EffectSessions(
                 Definition = attempt.Agent.JournaledDefinition,
                 ContinuesFrom = attempt.Agent.ContinuedDefinitions,
                 UnguardedTools = attempt.Agent.Options.UnguardedIfContained,
+                IsPureTool = attempt.Agent.Options.IsPureTool,
                 DefaultsOfNewStep = defaults ?? ReleaseDefaults.Original,
                 KnownDefaults = attempt.Agent.KnownDefaults,
                 Epoch = claim.Epoch,

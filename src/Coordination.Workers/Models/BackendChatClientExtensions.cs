@@ -4,7 +4,7 @@ namespace Coordination.Workers;
 
 /// <summary>
 /// Gives a provider's client a backend, a fallback or a check. Apply them in this order, and pass the result to <see cref="AgentContext.Model"/>,
-/// <see cref="AgentContext.ToolLoop"/> or <c>context.Ask</c>.
+/// <see cref="AgentContext.ToolLoop(IChatClient, ModelPrice)"/> or <c>context.Ask</c>.
 /// </summary>
 public static class BackendChatClientExtensions
 {

@@ -29,6 +29,9 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     /// </summary>
     public int? UndeclaredRepetition { get; init; }
 
+    /// <summary>Set for a function that nobody has wrapped. Nothing says that its equal calls are one, so each is an effect of its own.</summary>
+    public bool MakesEveryCall { get; init; }
+
     /// <inheritdoc cref="EffectIntent.TargetCheck"/>
     public Func<CancellationToken, Task<string?>>? TargetCheck { get; init; }
 
@@ -103,6 +106,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         catch (EffectFailure failure) when (IsForTheModel(failure))
         {
             session.Failures.Handled(failure);
+            session.Loops.Restore(call, failure.Key);
             return new ToolFailure(failure);
         }
         catch (EffectFailure failure)
@@ -164,7 +168,10 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         var isApprovedAgain = tool.Scope.Count == 0 && isApproved;
         return session.ScheduleAsync(
             first.Request,
-            added => session.RepeatedCalls.Allocate(added, first, call, isApprovedAgain, isUndeclared: UndeclaredRepetition is not null),
+            added =>
+                MakesEveryCall
+                    ? session.RepeatedCalls.AllocateAnother(added, first)
+                    : session.RepeatedCalls.Allocate(added, first, call, isApprovedAgain, isUndeclared: UndeclaredRepetition is not null),
             async pending =>
             {
                 lock (scheduler.Gate)
@@ -200,16 +207,20 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     private async Task<object?> PerformAsync(EffectIntent intent, AIFunctionArguments arguments)
     {
         string? detail = null;
+        var call = FunctionInvokingChatClient.CurrentContext;
         var json = await session.RequestAsync(
             intent,
-            async (_, token) =>
+            async (key, token) =>
             {
-                (var written, detail) = ToolResult.Write(await base.InvokeCoreAsync(arguments, token));
+                (var written, detail) = ToolResult.Write(
+                    await session.Loops.WatchAsync(call, key, () => base.InvokeCoreAsync(arguments, token))
+                );
                 return written;
             },
             probe: null,
             new CallNotes<JsonElement>((_, record) => record with { Detail = detail })
         );
+        session.Loops.Restore(call, intent.Key);
         return ToolResult.Read(json, session.Find(intent.Key)?.Detail);
     }
 

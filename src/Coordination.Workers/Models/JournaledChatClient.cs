@@ -95,7 +95,9 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
     )
     {
         ToolContainment.CheckOffer(session, InnerClient, options);
+        OfferedTools.CheckRequest(session, InnerClient, options);
         var answer = await TryAsync(prompt);
+        OfferedTools.CheckAnswer(session, InnerClient, options, answer.Response);
         if (ProviderAnswer.UnparsedCallIn(answer.Response) is not { } call)
         {
             return answer;
@@ -108,6 +110,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         }
 
         answer = await TryAsync([.. prompt, new(ChatRole.Assistant, $"(a call of {call.Name})"), new(ChatRole.User, RepairCall)]);
+        OfferedTools.CheckAnswer(session, InnerClient, options, answer.Response);
         return ProviderAnswer.UnparsedCallIn(answer.Response) is { } again
             ? throw session.Models.Rejected(
                 PromptHasher.Of(session).SubjectOf(prompt, options),

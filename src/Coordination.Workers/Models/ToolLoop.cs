@@ -14,8 +14,14 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
     /// <param name="model">The journaled model.</param>
     /// <param name="session">The attempt's effects.</param>
     /// <param name="approve">Asks a person about a call. Returns its number among equal calls, or null if the person has rejected it.</param>
-    public ToolLoop(IChatClient model, EffectSession session, Func<string, IDictionary<string, object?>, Task<int?>> approve)
-        : base(model)
+    /// <param name="services">What a function gets as its <see cref="IServiceProvider"/>.</param>
+    public ToolLoop(
+        IChatClient model,
+        EffectSession session,
+        Func<string, IDictionary<string, object?>, Task<int?>> approve,
+        IServiceProvider? services
+    )
+        : base(new LoopedModel(model), functionInvocationServices: services)
     {
         (this.session, this.approve) = (session, approve);
         MaximumConsecutiveErrorsPerRequest = 0;
@@ -32,14 +38,14 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
     {
         List<ChatMessage> prompt = [.. Answerable(messages)];
         session.Policy.Prompting(prompt);
-        return base.GetResponseAsync(prompt, WithApprovals(options), cancellationToken);
+        return base.GetResponseAsync(prompt, Prepared(options), cancellationToken);
     }
 
     public override IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
         IEnumerable<ChatMessage> messages,
         ChatOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => base.GetStreamingResponseAsync(Answerable(messages), WithApprovals(options), cancellationToken);
+    ) => base.GetStreamingResponseAsync(Answerable(messages), Prepared(options), cancellationToken);
 
     protected override async ValueTask<object?> InvokeFunctionAsync(FunctionInvocationContext context, CancellationToken cancellationToken)
     {
@@ -61,20 +67,54 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
             }
         }
 
-        if (KernelFunctions.Find<EffectFunction>(context.Function) is null)
+        if (KernelFunctions.KernelOf(context.Function) is not null)
         {
-            var tool = new EffectTool(context.Function.Name, EffectClass.Irreversible);
-            context.Function = new EffectFunction(context.Function, tool, decision: null, session) { UndeclaredRepetition = repetition };
+            // The function would prefer a kernel among these services to its own.
+            context.Arguments.Services = null;
         }
 
-        return await base.InvokeFunctionAsync(context, cancellationToken);
+        if (KernelFunctions.Find<EffectFunction>(context.Function) is null)
+        {
+            if (IsUnrecorded(context.Function))
+            {
+                // A function among the additional tools has not been offered.
+                ToolContainment.RequireExempt(session, NeedsApproval(context.Function) ? [] : [context.Function.Name]);
+            }
+            else
+            {
+                var tool = new EffectTool(context.Function.Name, EffectClass.Irreversible);
+                context.Function = new EffectFunction(context.Function, tool, decision: null, session)
+                {
+                    UndeclaredRepetition = repetition,
+                    MakesEveryCall = session.Defaults.RepeatsToolCalls,
+                };
+            }
+        }
+
+        var result = await base.InvokeFunctionAsync(context, cancellationToken);
+        // The function may have added tools.
+        context.Options?.Tools = Awaiting(context.Options.Tools);
+        return result;
     }
+
+    private bool IsUnrecorded(AIFunction function) =>
+        KernelFunctions.Find<UnrecordedFunction>(function) is not null
+        || (session.Defaults.RepeatsToolCalls && AgentFrameworkParts.OnlyUsesSession(function));
 
     private IEnumerable<ChatMessage> Answerable(IEnumerable<ChatMessage> messages) =>
         session.Scheduler.IsTurn ? HistoryRepair.WithoutOpenApprovals(messages) : messages;
 
-    private ChatOptions? WithApprovals(ChatOptions? options)
+    private ChatOptions? Prepared(ChatOptions? options)
     {
+        if (KernelFunctions.NeedsOwnLoop(options))
+        {
+            OfferedTools.Refuse(
+                session,
+                "A ToolLoop would call the kernel's functions without its filters, or although automatic invocation is off. Give the kernel the client "
+                    + "context.Model(model).AsBuilder().UseKernelFunctionInvocation().Build(), and wrap its functions with context.Tool or context.ReadTool."
+            );
+        }
+
         // Agent Framework registers its agent's tools here, too.
         AdditionalTools = Awaiting(AdditionalTools);
         options = options?.Clone();

@@ -139,8 +139,14 @@ public sealed class AgentOptions
     /// <summary>What the agent is for, for people to read: 1 to 500 characters.</summary>
     public string? Purpose { get; set; }
 
-    /// <summary>Documents the agent's side effects: up to 100 tools by name. The worker does not refuse tools that are not listed.</summary>
+    /// <summary>
+    /// Documents the agent's side effects: up to 100 tools by name. The worker does not refuse effects that are not listed. A model's function that is
+    /// listed as <see cref="EffectClass.Pure"/> needs no wrapper, and then runs again in every replay.
+    /// </summary>
     public IDictionary<string, EffectClass> Tools { get; } = new Dictionary<string, EffectClass>(StringComparer.Ordinal);
+
+    /// <summary>Whether the agent has declared that a replay may run a model's function with this name again.</summary>
+    internal bool IsPureTool(string name) => Tools.TryGetValue(name, out var effectClass) && effectClass == EffectClass.Pure;
 
     /// <summary>The pinned MCP servers that the agent announces to the registry.</summary>
     internal IList<AnnouncedMcpServer> McpServers { get; } = [];

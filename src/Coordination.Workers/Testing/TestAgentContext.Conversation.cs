@@ -53,6 +53,7 @@ public sealed partial class TestAgentContext
             KeepModelAnswers = KeepModelAnswers,
             Contained = Contained,
             Unguarded = Unguarded,
+            PureTools = PureTools,
             ResponseFormatWithTools = ResponseFormatWithTools,
             ChosenStrictChecks = ChosenStrictChecks,
             TurnStart = start with

@@ -40,6 +40,9 @@ public sealed partial class TestAgentContext
     /// <inheritdoc cref="AgentOptions.Unguarded"/>
     public IReadOnlyList<string> Unguarded { get; init; } = [];
 
+    /// <summary>The model's functions that need no wrapper, as on a worker whose <see cref="AgentOptions.Tools"/> lists them as pure.</summary>
+    public IReadOnlyList<string> PureTools { get; init; } = [];
+
     private ReleaseDefaults? ChosenDefaults { get; init; }
 
     private bool? ChosenStrictReplay { get; init; }

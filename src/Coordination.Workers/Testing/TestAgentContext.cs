@@ -111,6 +111,7 @@ public sealed partial class TestAgentContext : AgentContext
             KeepModelAnswers = KeepModelAnswers,
             Contained = Contained,
             Unguarded = Unguarded,
+            PureTools = PureTools,
             ResponseFormatWithTools = ResponseFormatWithTools,
             ChosenStrictChecks = ChosenStrictChecks,
         };
@@ -277,6 +278,7 @@ public sealed partial class TestAgentContext : AgentContext
                 Policy = ReplayPolicies.For(ChosenStrictReplay),
                 KeepModelAnswers = KeepModelAnswers,
                 UnguardedTools = Contained ? Unguarded : null,
+                IsPureTool = PureTools.Contains,
                 ResponseFormatWithTools = ResponseFormatWithTools,
                 StrictChecks = ChosenStrictChecks,
                 Replay = () =>

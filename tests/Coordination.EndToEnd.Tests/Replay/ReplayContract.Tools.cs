@@ -9,7 +9,12 @@ public abstract partial class ReplayContract
     [Fact]
     public async Task A_model_is_told_of_a_write_that_is_not_repeated()
     {
-        var replies = await TalkAsync(_ => Switch, "set on", "set off", "set on");
+        var replies = await TalkAsync(
+            context => context.Tool(Switch, new("set", EffectClass.Irreversible) { Scope = ["value"] }),
+            "set on",
+            "set off",
+            "set on"
+        );
 
         Acts.ShouldBe(["on", "off"]);
         replies[2].ShouldStartWith("This call was not made again");

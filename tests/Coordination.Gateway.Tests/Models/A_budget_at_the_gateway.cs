@@ -13,7 +13,7 @@ public sealed class A_budget_at_the_gateway(ModelHosts hosts)
     [Theory]
     [InlineData(
         "responses",
-        """{"tools":[{"type":"namespace","name":"n","tools":[{"type":"function","name":"f","description":"TEXT"}]}]}"""
+        """{"tools":[{"type":"namespace","name":"n","tools":[{"type":"function","name":"f","description":"TEXT"}]}],"tool_choice":{"type":"function","name":"f"}}"""
     )]
     [InlineData("responses", """{"prompt":{"id":"p","variables":{"data":"TEXT"}}}""")]
     [InlineData("responses", """{"input":"data:image/png;base64,TEXT"}""")]

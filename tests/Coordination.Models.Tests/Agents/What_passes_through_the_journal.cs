@@ -78,7 +78,7 @@ public sealed class What_passes_through_the_journal
             Shop.TalkAsync(
                 context,
                 model,
-                [AIFunctionFactory.Create(() => context.Ask<bool>("go", "Go?"), "wait"), .. tool is null ? [] : new[] { tool(context) }]
+                [context.UnrecordedTool(() => context.Ask<bool>("go", "Go?"), "wait"), .. tool is null ? [] : new[] { tool(context) }]
             );
         var context = Shop.Context(out var answer);
         await Shop.SwallowAsync(() => TalkAsync(context), "");

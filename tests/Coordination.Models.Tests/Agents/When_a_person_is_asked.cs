@@ -106,7 +106,7 @@ public sealed class When_a_person_is_asked
             return Shop.TalkAsync(
                 context,
                 provider.Client(WireFormat.OpenAIChat),
-                [AIFunctionFactory.Create(PayAsync, "pay")],
+                [context.UnrecordedTool(PayAsync, "pay")],
                 parallel: true
             );
         }
@@ -184,7 +184,7 @@ public sealed class When_a_person_is_asked
             context.Model(provider.Client(WireFormat.OpenAIChat)),
             tools:
             [
-                AIFunctionFactory.Create(async () => context.Ask<bool>("go", "Refund?") ? await shop.PayAsync(context, 5) : "no", "refund"),
+                context.UnrecordedTool(async () => context.Ask<bool>("go", "Refund?") ? await shop.PayAsync(context, 5) : "no", "refund"),
             ]
         ));
         var run = await embedded.Runs.SubmitAsync(Plan.Named("support").Step("step", "support", new { prompt = "Refund." }));

@@ -284,10 +284,7 @@ public sealed class When_an_agent_swallows_a_suspension
         await using var provider = Shop.Provider(Reply.Of(new ToolCallItem("note"), new ToolCallItem("refund", """{"cents":5}""")));
         var context = new TestAgentContext();
         var note = isNested
-            ? AIFunctionFactory.Create(
-                () => context.Effect("note", EffectClass.Idempotent, null, (_, _) => Task.FromResult(Busy())),
-                "note"
-            )
+            ? context.UnrecordedTool(() => context.Effect("note", EffectClass.Idempotent, null, (_, _) => Task.FromResult(Busy())), "note")
             : Shop.Tool(context, "note", EffectClass.Idempotent, Busy);
 
         var backoff = await Should.ThrowAsync<EffectFailure>(

@@ -99,7 +99,11 @@ public sealed class A_tool_loop(Installation installation) : IClassFixture<Insta
     public async Task Of_the_agent_s_own_fails_if_the_token_limit_cuts_a_call_twice(Sdk sdk, bool isStreamed)
     {
         await using var provider = Sdks.InTurn(Reply.ToolCall("cancel") with { Finish = Finish.Truncated });
-        var client = new TestAgentContext().Model(provider.Chat(sdk)).AsBuilder().UseFunctionInvocation().Build();
+        var client = new TestAgentContext { PureTools = ["cancel"] }
+            .Model(provider.Chat(sdk))
+            .AsBuilder()
+            .UseFunctionInvocation()
+            .Build();
 
         var failure = await Should.ThrowAsync<EffectFailure>(client.AskAsync(isStreamed, Cancel()));
 

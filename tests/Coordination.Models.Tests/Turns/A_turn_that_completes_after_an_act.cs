@@ -106,7 +106,7 @@ public sealed class A_turn_that_completes_after_an_act : IDisposable
             new ChatClientAgent(
                 context.Model(test.model),
                 test.instructions,
-                tools: [test.Refund(context), new ApprovalRequiredAIFunction(AIFunctionFactory.Create(() => "closed", "close"))]
+                tools: [test.Refund(context), new ApprovalRequiredAIFunction(context.UnrecordedTool(() => "closed", "close"))]
             );
     }
 }

@@ -25,6 +25,7 @@ public sealed class The_kinds_of_journal_records
     [InlineData(JournalKind.CleanUpTool, "clean-up")]
     [InlineData(JournalKind.CleanUpInputTool, "clean-up-input")]
     [InlineData(JournalKind.MissingTool, "missing")]
+    [InlineData(JournalKind.LoopEndTool, "loop-end")]
     [InlineData(JournalKind.QualityTool, "quality")]
     [InlineData(JournalKind.QuestionTool, "question")]
     [InlineData(JournalKind.RequestTool, "http-request")]

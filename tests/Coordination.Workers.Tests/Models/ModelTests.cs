@@ -35,7 +35,7 @@ public sealed class A_model_asked_by_a_step
     public async Task Is_asked_anew_when_its_limit_or_what_a_tool_takes_has_changed()
     {
         var model = new ScriptedModel();
-        static AITool Tool(Delegate function) => AIFunctionFactory.Create(function, "price");
+        static AITool Tool(Delegate function) => AIFunctionFactory.Create(function, "price").AsDeclarationOnly();
         ChatOptions[] asked =
         [
             new() { MaxOutputTokens = 100 },

@@ -12,7 +12,7 @@ public sealed class When_prompts_are_kept : IDisposable
     {
         Instructions = "Be brief.",
         Temperature = 0.5f,
-        Tools = [AIFunctionFactory.Create((int order) => order, "price", "Looks up a price.")],
+        Tools = [AIFunctionFactory.Create((int order) => order, "price", "Looks up a price.").AsDeclarationOnly()],
     };
 
     private readonly MemoryJournal journal = new(TimeProvider.System);

@@ -14,7 +14,7 @@ from typing import Any, Literal, TypeAlias
 from . import _model_errors
 from ._json import JsonObject, milliseconds
 from ._scope import SCOPE, current_scope, mistake
-from ._tools import WRAPPED, guarded_in
+from ._tools import known_to
 from .errors import Failure, InvalidRequest
 
 ModelClient: TypeAlias = Literal["openai", "anthropic", "langchain_openai"]
@@ -138,8 +138,8 @@ async def _describe(request: Any) -> JsonObject:
         "query": request.url.query.decode() or None,
         "deployment": deployment and deployment[1],
         "timeoutMs": None if timeout in (None, math.inf) else milliseconds(timeout),
-        "wrappedTools": sorted(WRAPPED) or None,
-        "guardedTools": sorted(guarded_in(None) | guarded_in(current_scope().start)) or None,
+        "wrappedTools": known_to(current_scope().start, "wrappedTools"),
+        "guardedTools": known_to(current_scope().start, "guardedTools"),
     }
 
 

@@ -246,6 +246,8 @@ class Scope:
     def _post(self, op: str, members: JsonObject) -> int:
         if self.unrecorded.has_ids and op in _PLACES and "error" not in members:
             self.unrecorded.check_ids(encode(members), _PLACES[op])
+        if op == "return" and self.unrecorded.changed:
+            members["changed"] = self.unrecorded.changed
         while self.unrecorded.unreported:
             self._append("unrecorded", self.unrecorded.unreported.popleft())
         return self._append(op, members)

@@ -6,12 +6,12 @@ import functools
 import inspect
 import logging
 from collections.abc import Callable, Coroutine
-from typing import Any, TypeAlias, get_args, get_origin, get_type_hints
+from typing import Any, Literal, TypeAlias, get_args, get_origin, get_type_hints
 
 from . import _effects, _results, _values
 from ._json import Duration, Json, JsonObject, dump, members, milliseconds
 from ._scope import current_scope, mistake
-from ._unrecorded import AgentState
+from ._unrecorded import IS_ALLOWED, AgentState, watch_contexts
 from .effects import EffectClass, EffectOptions
 
 Approval: TypeAlias = bool | Callable[..., bool]
@@ -27,17 +27,21 @@ _INJECTED = {
 _log = logging.getLogger("coordination")
 
 
-WRAPPED: set[str] = set()
-"""The names of the program's wrapped tools. A framework that answers a call of one has not run its function."""
+ToolList: TypeAlias = Literal["wrappedTools", "guardedTools"]
+"""A member of a model's request: the names of all wrapped tools, or of those that have a guard or an approval."""
 
-_GUARDED: set[str] = set()
-"""The names of the tools at module level that have a guard or an approval."""
+_AT_MODULE_LEVEL: dict[str, Any] = {}
 
 
-def guarded_in(start: JsonObject | None) -> set[str]:
-    """Return the set for the names of a step's tools that have a guard or an approval, or else that of the program."""
-    names: set[str] = _GUARDED if start is None else start.setdefault("guardedTools", set())
+def names_in(start: JsonObject | None, kind: ToolList) -> set[str]:
+    """Return the set for the names of a step's tools, or else for those at module level."""
+    names: set[str] = (_AT_MODULE_LEVEL if start is None else start).setdefault(kind, set())
     return names
+
+
+def known_to(start: JsonObject | None, kind: ToolList) -> list[str] | None:
+    """Return the names that count for a step. Another step may have wrapped a different function under one name."""
+    return sorted(names_in(None, kind) | names_in(start, kind)) or None
 
 
 def declare(
@@ -52,9 +56,9 @@ def declare(
 ) -> Callable[..., Coroutine[Any, Any, Any]]:
     terms = members(assignee=assignee, default=default and {"afterMs": milliseconds(default[0]), "answer": default[1]})
     tool = _effects.tool_members(name or _unbound(function).__name__, effect_class, options)
-    WRAPPED.add(tool["name"])
+    names_in(start, "wrappedTools").add(tool["name"])
     if approval is not False or "requires" in tool:
-        guarded_in(start).add(tool["name"])
+        names_in(start, "guardedTools").add(tool["name"])
     return _wrap(function, tool, approval, terms)
 
 
@@ -77,18 +81,24 @@ def _wrap(
             "Add it and pass it to the target, or choose another effect class."
         )
     is_needed = _predicate(approval, offered, tool["name"])
-    state = AgentState(original)
+    state, is_allowed = AgentState(original), IS_ALLOWED.get()
 
     @functools.wraps(original)
     async def invoke(*args: object, **kwargs: object) -> Any:
         bound = offered.bind(*args, **kwargs)
         bound.apply_defaults()
         arguments = dict(bound.arguments)
+        watched = [] if is_allowed or IS_ALLOWED.get() else [arguments[name] for name in injected & arguments.keys()]
 
         async def call(message: JsonObject) -> Json:
             whole = own.bind_partial()
             whole.arguments.update(arguments | {_KEY: message.get("key")})
-            result = await call_function(function, whole)
+            has_changed = watch_contexts(watched)
+            try:
+                result = await call_function(function, whole)
+            finally:
+                if has_changed():
+                    current_scope().unrecorded.changed_context(tool["name"])
             return _results.written(result) if current_scope().has("keepsValueTypes") else dump(result)
 
         # Release 0.5 recorded an injected argument that is JSON, and a stored step must replay with equal arguments.

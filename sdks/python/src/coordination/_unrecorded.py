@@ -1,5 +1,6 @@
 """Notices work of an agent that a replay would repeat or lose. The gateway decides whether the step goes on."""
 
+import dataclasses
 import dis
 import functools
 import traceback
@@ -10,6 +11,8 @@ from contextvars import ContextVar
 from types import CellType, CodeType, FunctionType
 from uuid import UUID
 
+from pydantic import BaseModel
+
 from ._json import JsonObject
 
 IS_ALLOWED: ContextVar[bool] = ContextVar("coordination.allows_unrecorded", default=False)
@@ -17,6 +20,7 @@ IS_ALLOWED: ContextVar[bool] = ContextVar("coordination.allows_unrecorded", defa
 _MAX_IDS = 200
 _SHORT_TEXT = 4_096
 _CONTAINERS = (list, dict, set)
+_SCALARS = (str, bytes, int, float)
 
 
 class UnrecordedWork:
@@ -24,6 +28,8 @@ class UnrecordedWork:
 
     def __init__(self) -> None:
         self.unreported: deque[JsonObject] = deque()
+        self.changed: str | None = None
+        """The change that a tool's function reports with its end."""
         self._known: set[str] = set()
         self._ids: deque[tuple[bytes, bytes]] = deque(maxlen=_MAX_IDS)
 
@@ -35,6 +41,13 @@ class UnrecordedWork:
         if problem not in self._known:
             self._known.add(problem)
             self.unreported.append({"problem": problem, "isLost": is_lost})
+
+    def changed_context(self, tool: str) -> None:
+        self.changed = (
+            f"The tool {tool!r} has changed its framework's context, and a replay does not call its function. "
+            "Return the value, and assign it outside the wrapped function. "
+            "If that is harmless, wrap the tool in `with ctx.unrecorded():`."
+        )
 
     def drew(self, random: bytes) -> None:
         """Remember the two ends of a random id, which every spelling of a UUID has."""
@@ -80,6 +93,37 @@ class AgentState:
         if isinstance(value, dict):
             return [value, *value, *value.values()]
         return [value, *value] if isinstance(value, list | set) else [value]
+
+
+def watch_contexts(injected: list[object]) -> Callable[[], bool]:
+    """Return a function that says whether the user's `context` in a framework's arguments has changed since now."""
+
+    def contents() -> list[object]:
+        return _contents([getattr(argument, "context", None) for argument in injected])
+
+    def is_same(earlier: object, later: object) -> bool:
+        return earlier is later or (type(earlier) is type(later) and isinstance(earlier, _SCALARS) and earlier == later)
+
+    before = contents()
+    return lambda: len(after := contents()) != len(before) or not all(map(is_same, before, after))
+
+
+def _contents(roots: list[object]) -> list[object]:
+    """List the data below some objects. Any other object below them, such as a client, counts only by its identity."""
+    found, seen = list(roots), set()
+    for index, value in enumerate(found):
+        if isinstance(value, _SCALARS) or id(value) in seen:
+            continue
+        seen.add(id(value))
+        if isinstance(value, dict):
+            found += [len(value), *value, *value.values()]
+        elif isinstance(value, list | tuple | set | deque):
+            found += [len(value), *value]
+        elif dataclasses.is_dataclass(value):
+            found += [getattr(value, field.name, None) for field in dataclasses.fields(value)]
+        elif index < len(roots) or isinstance(value, BaseModel):
+            found += getattr(value, "__dict__", {}).values()
+    return found
 
 
 def _captured(function: object) -> dict[str, tuple[CellType, object]]:

@@ -67,9 +67,9 @@ async def _tools_of(
     approved = (names if approval else []) if isinstance(approval, bool) else approval
     if isinstance(approved, str) or not set(approved) <= set(names):
         raise mistake(f"The approval must be True, or a list of the tools of {server!r}: {', '.join(names)}.")
-    _tools.WRAPPED.update(tool["name"] for tool in pinned)
+    _tools.names_in(current_scope().start, "wrappedTools").update(tool["name"] for tool in pinned)
     guarded = (tool["name"] for tool in pinned if tool.get("isGuarded") or tool["tool"] in approved)
-    _tools.guarded_in(current_scope().start).update(guarded)
+    _tools.names_in(current_scope().start, "guardedTools").update(guarded)
     shared = members(server=server, forModel=True, decision=decision or None)
     question = {"approval": members(needed=True, assignee=assignee)}
     return [

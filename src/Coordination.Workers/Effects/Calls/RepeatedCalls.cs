@@ -3,7 +3,7 @@ using Microsoft.Extensions.AI;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Chooses the key of a model's tool call. Equal calls within one answer are one call. In a later answer:
+/// Chooses the key of a model's tool call. Equal calls within one answer are one call, unless another act lies between them. Otherwise:
 /// 1. a read is made again, unless it has failed three times since the step's last act or wait;
 /// 2. an idempotent write is made again if another act lies between, or if it declares no scope;
 /// 3. a write that its target has refused is made again under the limit of rule 1, if the tool allows that;
@@ -31,6 +31,7 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
             !isApprovedAgain
             && ofAnswers.GetValueOrDefault((call.Messages, call.Iteration, first.Key)) is { } twin
             && twin.Value == first.ArgsHash
+            && !(session.Defaults.RepeatsToolCalls && history.LastAct?.Number > history.Find(twin.Key!)?.Number)
         )
         {
             return request with { Key = twin.Key, IsSuppressed = twin.IsSuppressed };
@@ -48,6 +49,17 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
                 _ => isApprovedAgain,
             };
         return Seen(request with { Key = KeyOf(first, isNew ? made : made - 1), IsSuppressed = !isNew }, first, call);
+    }
+
+    /// <summary>Adds a key of its own to a new request. A call that a changed path has left behind is the exception: it has been made already.</summary>
+    public Request AllocateAnother(Request request, EffectIntent first)
+    {
+        var made = Count(first);
+        var left = Enumerable
+            .Range(0, made)
+            .Select(repetition => KeyOf(first, repetition))
+            .FirstOrDefault(key => history.Find(key)!.IsExcused && !session.WasRequested(key));
+        return request with { Key = left ?? KeyOf(first, made), Value = first.ArgsHash };
     }
 
     /// <summary>Adds the key to a new request that no model has made. Equal calls are one call, except a read after a write, and a refused write.</summary>

@@ -1,0 +1,50 @@
+using System.Text.Json;
+
+namespace Coordination.Gateway;
+
+/// <summary>
+/// Finds the functions of a request that may have a body in the program. A framework offers its own functions like any other, so they are recognized by their
+/// form. <see cref="OpenToolCalls"/> still notices a function that only has such a form, after it has run.
+/// </summary>
+internal static class OfferedFunctions
+{
+    /// <summary>The beginnings of the <c>User-Agent</c> of the frameworks that run a function which they have forced the model to call.</summary>
+    private static readonly string[] RunForcedCalls = ["Agents/", "ai/", "ai-sdk"];
+
+    public static IEnumerable<string> In(JsonElement body, string? userAgent)
+    {
+        List<JsonElement> functions = [.. FunctionsIn(body.At("tools")), .. body.At("functions").AsItems()];
+        var isExtraction =
+            functions.Count == 1
+            && body.At("tool_choice").At("type").AsString() is "function" or "tool"
+            && !RunForcedCalls.Any(start => userAgent?.StartsWith(start, StringComparison.Ordinal) is true);
+        return isExtraction
+            ? []
+            : functions.Where(function => !IsBuiltIn(function)).Select(function => function.At("name").AsString()).OfType<string>();
+    }
+
+    private static IEnumerable<JsonElement> FunctionsIn(JsonElement tools) =>
+        tools
+            .AsItems()
+            .SelectMany(tool =>
+                tool.At("type").AsString() switch
+                {
+                    "namespace" => FunctionsIn(tool.At("tools")),
+                    null => [tool],
+                    ("function" or "custom") and var type => [tool.At(type) is { ValueKind: JsonValueKind.Object } inner ? inner : tool],
+                    _ => [],
+                }
+            );
+
+    private static bool IsBuiltIn(JsonElement function)
+    {
+        var (name, description) = (function.At("name").AsString() ?? "", function.At("description").AsString() ?? "");
+        var parameters = function.At("parameters") is { ValueKind: JsonValueKind.Object } given ? given : function.At("input_schema");
+        return Handoffs.IsOffer(name, description, parameters)
+            // An agent as a tool of OpenAI Agents in Python. Its own requests are journaled and judged.
+            || parameters.At("title").AsString() == "AgentAsToolInput"
+            // The structured output of the AI SDK for Anthropic, and that of Pydantic AI.
+            || (name, description) is ("json", "Respond with a JSON object.")
+            || name.StartsWith("final_result", StringComparison.Ordinal);
+    }
+}

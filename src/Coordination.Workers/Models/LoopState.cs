@@ -1,0 +1,76 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Workers;
+
+/// <summary>
+/// Watches what a journaled tool does to the loop that calls it, because a replay skips the tool's function. The journal keeps a request to end the loop.
+/// Other changes, such as an added function, cannot be stored, so they count as lost state.
+/// </summary>
+internal sealed class LoopState(EffectSession session)
+{
+    /// <summary>The keys of the calls that have set <see cref="FunctionInvocationContext.Terminate"/>.</summary>
+    private readonly ConcurrentDictionary<string, bool> ending = new(
+        session
+            .Resumed.Where(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.LoopEndTool, Detail: not null })
+            .Select(record => KeyValuePair.Create(record.Detail!, true))
+            .Distinct(),
+        StringComparer.Ordinal
+    );
+
+    /// <summary>Runs the function of the call with this key.</summary>
+    public async Task<object?> WatchAsync(FunctionInvocationContext? call, string key, Func<ValueTask<object?>> function)
+    {
+        if (call is null)
+        {
+            return await function();
+        }
+
+        var (hadEnded, before) = (call.Terminate, Snapshot.Of(call, session));
+        try
+        {
+            return await function();
+        }
+        finally
+        {
+            if (call.Terminate && !hadEnded && ending.TryAdd(key, true))
+            {
+                // It is committed with the call's outcome.
+                session.Journal.AddLater(session.Journal.Decision(JournalKind.LoopEndTool, key));
+            }
+
+            if (before.Difference(Snapshot.Of(call, session)) is { } part)
+            {
+                UnrecordedWork.OfCaller?.Changed(
+                    $"The tool '{Text.Bounded(call.Function.Name, 100)}' has changed the {part}, and a replay does not call its function. "
+                        + "Wrap it with context.UnrecordedTool instead, and make its outside calls with context.Effect or context.Read."
+                );
+            }
+        }
+    }
+
+    /// <summary>Ends the loop if the call with this key has ended it, in this execution or an earlier one.</summary>
+    public void Restore(FunctionInvocationContext? call, string? key) => call?.Terminate |= key is not null && ending.ContainsKey(key);
+
+    private sealed record Snapshot(AITool[] Tools, object Options, int Messages, JsonElement? Session)
+    {
+        public static Snapshot Of(FunctionInvocationContext call, EffectSession session) =>
+            new(
+                [.. call.Options?.Tools ?? []],
+                call.Options is { } set
+                    ? (set.Instructions, set.ModelId, set.ToolMode, set.ResponseFormat, set.Temperature, set.MaxOutputTokens)
+                    : "none",
+                call.Messages.Count,
+                // A turn restores the edits of its messages itself.
+                AgentFrameworkParts.CurrentSession(withMessages: !session.Scheduler.IsTurn)
+            );
+
+        public string? Difference(Snapshot after) =>
+            !Tools.SequenceEqual(after.Tools) ? "tools of its loop"
+            : !Options.Equals(after.Options) ? "options of its loop"
+            : Messages != after.Messages ? "messages of its loop"
+            : Session is { } earlier && after.Session is { } later && !JsonElement.DeepEquals(earlier, later) ? "session of its agent"
+            : null;
+    }
+}
