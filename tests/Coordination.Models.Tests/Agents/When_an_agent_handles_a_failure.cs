@@ -1,4 +1,5 @@
 using Coordination.Testing.Providers;
+using Coordination.Testing;
 using Coordination.Workers;
 
 namespace Coordination.Models.Tests.Agents;
@@ -15,7 +16,11 @@ public sealed class When_an_agent_handles_a_failure
     public async Task One_declaration_covers_the_parallel_failures_that_await_does_not_show(string how)
     {
         await using var provider = ScriptedProvider.Start(_ => Reply.Text("No JSON."));
-        await using var embedded = await Embedded.StartAsync(agent: agent => agent.StrictReplay = true);
+        // Later defaults keep a backoff from the agent.
+        await using var embedded = await Embedded.StartAsync(
+            agent: agent => agent.StrictReplay = true,
+            defaults: how == "backoffs" ? "0.6" : TestDefaults.Newest
+        );
         var run = await embedded.SubmitAsync(async context =>
         {
             try

@@ -22,21 +22,20 @@ public sealed class When_a_breaker_opens
         await worker.RestartAsync();
 
         var waiting = await worker.AskAsync(model);
+        string[] names = ["pay", "transfer", "wire", "send", "remit"];
         var tools = await worker.SubmitAsync(async context =>
         {
-            var codes = new HashSet<string>();
-            foreach (var name in new[] { "pay", "transfer", "wire", "send", "remit" })
-            {
-                var tool = new EffectTool(name) { Backend = "main" };
-                var failure = await Should.ThrowAsync<EffectFailure>(context.Effect(tool, null, (_, _) => Task.FromResult(++reached)));
-                context.Missing(name, failure);
-                codes.Add(failure.Code);
-            }
-
-            return string.Join(' ', codes);
+            var calls = names.Select(name =>
+                context.Effect(
+                    new EffectTool(name) { Backend = "main" },
+                    null,
+                    (_, _) => Task.FromResult(Interlocked.Increment(ref reached))
+                )
+            );
+            return $"{(await Task.WhenAll(calls)).Length}";
         });
 
-        (await worker.OutputAsync(tools)).ShouldBe(ReasonCode.CircuitOpen);
+        await worker.SuspendedAsync(tools, "waits for backend 'main', which has an open circuit breaker");
         reached.ShouldBe(0);
         await worker.SuspendedAsync(waiting, "waits for backend 'main', which has an open circuit breaker");
         isDown = false;

@@ -89,7 +89,7 @@ public sealed class A_message_that_is_edited_in_place
         {
             foreach (var name in new[] { "a", "b", "a" })
                 await context.Read(
-                    name,
+                    new EffectTool(name) { Once = true },
                     null,
                     _ => Task.FromResult(((TextContent)context.Conversation.History[0].Contents[0]).Text += name)
                 );

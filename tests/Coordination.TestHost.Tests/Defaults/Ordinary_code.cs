@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.TestHost.Tests.Defaults;
 
-/// <summary>The rules for caught failures, errors and repeated effects in C#. The SDKs have them in a differential test.</summary>
+/// <summary>The rules for caught failures, errors and repeated effects in C#, by example.</summary>
 public sealed class Ordinary_code
 {
     private static readonly AgentContract<Job, string> Shop = new("shop");
@@ -28,17 +28,22 @@ public sealed class Ordinary_code
         calls.ShouldBe(["card", "wallet"]);
     }
 
-    [Fact]
-    public async Task Gets_the_same_failure_in_every_later_attempt_once_it_has_fallen_back()
+    [Theory, InlineData("0.6"), InlineData(TestDefaults.Newest)]
+    public async Task Gets_the_same_failure_in_every_later_attempt_once_it_has_fallen_back(string defaults)
     {
-        var busy = new TransientFailure("Busy.") { RetryAfter = TimeSpan.FromMinutes(1) };
+        // Only older defaults let the agent catch a backoff.
+        Exception refusal =
+            defaults == "0.6" ? new TransientFailure("Busy.") { RetryAfter = TimeSpan.FromMinutes(1) } : new PermanentFailure("Declined.");
 
-        var run = await RunAsync(async context =>
-        {
-            var paid = await CardOrWalletAsync(context, busy);
-            await context.SleepAsync(TimeSpan.FromHours(1), Token);
-            return context.Attempt == 1 ? throw new TransientFailure("Later.") : paid;
-        });
+        var run = await RunAsync(
+            async context =>
+            {
+                var paid = await CardOrWalletAsync(context, refusal);
+                await context.SleepAsync(TimeSpan.FromHours(1), Token);
+                return context.Attempt == 1 ? throw new TransientFailure("Later.") : paid;
+            },
+            defaults
+        );
 
         run.Status.ShouldBe(RunInfo.Completed);
         calls.ShouldBe(["card", "wallet"]);

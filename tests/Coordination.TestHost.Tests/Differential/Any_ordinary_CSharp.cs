@@ -50,7 +50,7 @@ public sealed partial class Any_ordinary_CSharp(ITestOutputHelper output)
     [GeneratedRegex("tracked|unsaved change|open transaction|outside the journal", RegexOptions.None, 1_000)]
     private static partial Regex CauseOfTracking { get; }
 
-    [GeneratedRegex("Instant|Cents", RegexOptions.None, 1_000)]
+    [GeneratedRegex("Cents|register a converter", RegexOptions.None, 1_000)]
     private static partial Regex CauseOfValue { get; }
 
     [Fact]

@@ -131,7 +131,7 @@ public sealed class A_model_asked_by_a_step
         using var http = new HttpClient(new EffectHttpHandler(backend));
 
         var failure = await Should.ThrowAsync<EffectFailure>(
-            new TestAgentContext().Effect(
+            new TestAgentContext { Defaults = "0.6" }.Effect(
                 new EffectTool("charge", EffectClass.Keyed) { KeyHeader = "PayPal-Request-Id" },
                 new { order = 7 },
                 async (_, token) =>

@@ -46,13 +46,17 @@ internal sealed class UnrecordedWork(EffectSession session)
     /// <summary>Notes that a function has changed the state of the agent.</summary>
     public void Changed(string problem) => Repeated(JournalKind.LostState(problem));
 
-    /// <summary>Notes a write that the agent's own code is about to make. A <c>catch</c> or <c>finally</c> block that only a suspension has reached makes none.</summary>
-    /// <exception cref="OperationCanceledException">The step is suspended.</exception>
+    /// <summary>Notes a write that the agent's own code is about to make. A <c>catch</c> or <c>finally</c> block that only an interruption has reached makes none.</summary>
+    /// <exception cref="OperationCanceledException">The step is suspended, or another attempt will continue it.</exception>
     public void Writing(string problem)
     {
         if (session.Suspension.IsCancellation)
         {
             session.Suspension.ThrowIfRaised();
+            if (session.Settings.StopCause() != StopCause.CancelRequested)
+            {
+                session.Settings.Stop.ThrowIfCancellationRequested();
+            }
         }
 
         Repeated(problem);
