@@ -73,8 +73,9 @@ internal sealed class SourceText
 
     private string Value(string id, int n)
     {
+        // The first two types end their program, so they are rare.
         var (one, other) = Pick(
-            n / 2,
+            n % 100 < 4 ? n % 100 / 2 : 2 + (n / 2 % 8),
             ("NodaTime.Instant.FromUtc(2027, 1, 4, 9, 30)", "NodaTime.Instant.FromUtc(2027, 2, 4, 9, 30)"),
             ("new Cents(5)", "new Cents(7)"),
             ("new DateOnly(2027, 1, 4)", "new DateOnly(2027, 2, 4)"),
@@ -151,7 +152,7 @@ internal sealed class SourceText
             $"catch (Exception {id}) when ({id} is not OperationCanceledException)",
             $"catch (EffectFailure {id}) when ({id}.InnerException is Sanctioned)"
         );
-        var end = Pick(statement.N / 6, "throw;", "", "", "throw new PermanentFailure(\"Refused.\");");
+        var end = Pick(statement.N / 6, "throw;", "", "", "", "", "", "throw new PermanentFailure(\"Refused.\");");
         return $"try {{\n{Block(statement.Body)}\n}} {clause} {{\n{log}.Add(\"caught {id}\");\n{Block(statement.Handler)}\n{end}\n}}";
     }
 
