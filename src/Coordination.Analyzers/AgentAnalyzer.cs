@@ -7,7 +7,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Coordination.Analyzers;
 
-/// <summary>Reports code that a replay repeats or changes, undeclared failures, agents without a contract, and uses of typed contracts that always throw.</summary>
+/// <summary>Reports code that a replay repeats, skips or changes, handlers that miss a failure, agents without a contract, and uses of typed contracts that always throw.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class AgentAnalyzer : DiagnosticAnalyzer
 {
@@ -21,14 +21,23 @@ public sealed class AgentAnalyzer : DiagnosticAnalyzer
             Rules.IndirectMistake,
             Rules.SideEffectInFinally,
             Rules.UnnamedBranch,
-            Rules.AgentWithoutContract
+            Rules.AgentWithoutContract,
+            Rules.LostChange,
+            Rules.DeadHandler,
+            Rules.RealTimer,
+            Rules.TrackedEntity,
+            Rules.UnwrappedTool,
+            Rules.AsyncVoid,
+            Rules.ChangingValue,
+            Rules.EqualRead,
+            Rules.HandledBackoff
         );
 
     public override void Initialize(AnalysisContext context)
     {
         context.EnableConcurrentExecution();
         context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
-        context.RegisterOperationAction(at => Report(at.ReportDiagnostic, InStep(at)), OperationKind.MethodBody);
+        context.RegisterCompilationStartAction(Start);
         context.RegisterSymbolStartAction(CollectMembers, SymbolKind.NamedType);
         context.RegisterOperationAction(
             at => Report(at.ReportDiagnostic, AgentRegistrations.Check((IInvocationOperation)at.Operation, at.Compilation)),
@@ -44,11 +53,24 @@ public sealed class AgentAnalyzer : DiagnosticAnalyzer
         );
     }
 
-    private static IEnumerable<Diagnostic> InStep(OperationAnalysisContext at)
+    private static void Start(CompilationStartAnalysisContext start)
+    {
+        var program = new AnalyzedProgram(start.Compilation, start.Options);
+        start.RegisterOperationAction(at => Report(at.ReportDiagnostic, InStep(at, program)), OperationKind.MethodBody);
+        // An editor shows the diagnostics of a file's action while the user types, but not those of a compilation's end.
+        start.RegisterSemanticModelAction(at =>
+            Report(at.ReportDiagnostic, program.FindingsIn(at.SemanticModel.SyntaxTree, at.CancellationToken))
+        );
+    }
+
+    private static IEnumerable<Diagnostic> InStep(OperationAnalysisContext at, AnalyzedProgram program)
     {
         if (at.ContainingSymbol is IMethodSymbol method && StepBody.IsStep(method))
         {
-            foreach (var diagnostic in Bypasses(new StepBody(at.Operation)).Concat(CaughtFailures.Check(method, at.Operation)))
+            foreach (
+                var diagnostic in Bypasses(new StepBody(at.Operation))
+                    .Concat(CaughtFailures.Check(method, at.Operation, program.Defaults(at.CancellationToken)))
+            )
             {
                 yield return diagnostic;
             }
@@ -94,7 +116,7 @@ public sealed class AgentAnalyzer : DiagnosticAnalyzer
     private static IEnumerable<Diagnostic> Bypasses(StepBody body) => UnrecordedValues.Check(body).Concat(UnjournaledCalls.Check(body));
 
     /// <summary>Runs a rule, which is an iterator.</summary>
-    private static void Report(Action<Diagnostic> report, IEnumerable<Diagnostic> rule)
+    internal static void Report(Action<Diagnostic> report, IEnumerable<Diagnostic> rule)
     {
         try
         {

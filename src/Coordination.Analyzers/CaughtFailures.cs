@@ -6,14 +6,17 @@ namespace Coordination.Analyzers;
 /// <summary>COORD005: a handler that lets the step go on after a failed effect or read, although nothing can declare what is missing.</summary>
 internal static class CaughtFailures
 {
-    public static IEnumerable<Diagnostic> Check(IMethodSymbol method, IOperation body)
+    public static IEnumerable<Diagnostic> Check(IMethodSymbol method, IOperation body, ProgramDefaults defaults)
     {
-        // A voter may abstain instead.
-        if (method.Name.EndsWith("VoteAsync", StringComparison.Ordinal))
+        // Since the defaults 0.6, an agent handles a failure by catching it. A voter may always abstain.
+        var isForward = method.Name.EndsWith("ExecuteAsync", StringComparison.Ordinal);
+        var isUnknown = isForward && defaults.Release is null;
+        if (method.Name.EndsWith("VoteAsync", StringComparison.Ordinal) || (isForward && !isUnknown && !defaults.AreBefore(6)))
         {
             yield break;
         }
 
+        // Where the defaults are unknown, a fallback to another call shows that the code is written for 0.6 or later.
         foreach (var handler in body.Descendants().OfType<ICatchClauseOperation>())
         {
             if (
@@ -21,12 +24,15 @@ internal static class CaughtFailures
                 && handler.Parent is ITryOperation guarded
                 && guarded.Body.Descendants().OfType<IInvocationOperation>().FirstOrDefault(CanFail) is { } call
                 && !body.Descendants().Any(other => other.Syntax.SpanStart >= handler.Syntax.SpanStart && MayResolve(other))
+                && !(isUnknown && handler.Descendants().OfType<IInvocationOperation>().Any(CanFail))
             )
             {
                 yield return Diagnostic.Create(
                     Rules.UndeclaredFailure,
                     handler.Syntax.GetFirstToken().GetLocation(),
-                    call.TargetMethod.Name
+                    isForward ? "Without the defaults 0.6 or later, a step" : "A compensation or a clean-up",
+                    call.TargetMethod.Name,
+                    isForward ? defaults.Hint : ""
                 );
             }
         }

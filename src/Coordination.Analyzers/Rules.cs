@@ -46,7 +46,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor UndeclaredFailure = new(
         "COORD005",
         "A caught failure is not declared",
-        "The step goes on after this call of {0} has failed, and then fails when it returns. Call context.Missing(what, failure) in the handler.",
+        "{0} that goes on after this call of {1} has failed fails when it returns. Call context.Missing(what, failure) in the handler{2}.",
         Category,
         DiagnosticSeverity.Info,
         isEnabledByDefault: true
@@ -84,6 +84,87 @@ internal static class Rules
         "COORD009",
         "An agent is registered by a string",
         "The compiler cannot check calls of {0}. Declare 'new AgentContract<{1}, {2}>({3})', and pass it to AddAgent and to the callers. It also changes the defaults to strict replay and 64 slots.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor LostChange = new(
+        "COORD010",
+        "A replay loses what a function has changed",
+        "A replay skips this function, so the code at {1} then misses this change of '{0}'. {2}.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor DeadHandler = new(
+        "COORD011",
+        "A handler expects an exception that the context wraps",
+        "This handler never gets the {0} of the call of {1}. {2}.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor RealTimer = new(
+        "COORD012",
+        "A real timer limits a wait",
+        "This timer does not run while the step is suspended, so it cannot limit the call of {0}. Use context.WithTimeoutAsync, or race with context.SleepAsync.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor TrackedEntity = new(
+        "COORD013",
+        "A tracked entity leaves a function",
+        "The agent gets an untracked copy of this {0}, so SaveChanges ignores its changes. Return its values or query with AsNoTracking(). To change it, load and save it inside one function, such as that of context.Transaction.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor UnwrappedTool = new(
+        "COORD014",
+        "A tool is not recorded",
+        "The journal does not record this tool, so a replay would run it again. Wrap it with context.Tool or context.ReadTool, or with context.UnrecordedTool if it only changes the step's memory.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor AsyncVoid = new(
+        "COORD015",
+        "An async void method calls the context",
+        "This code is async void, so the agent neither awaits its call of {0} nor sees it fail. Return a Task and await it, for example in a foreach loop.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor ChangingValue = new(
+        "COORD016",
+        "An object or a closure has a value that changes in a replay",
+        "{0} has another value in each replay, so the step's calls can disagree about it. Pass {1} instead, or take the value inside a function and return it.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor EqualRead = new(
+        "COORD017",
+        "An equal read returns the first result",
+        "Under the defaults before 0.7, this read returns the result of an earlier one with the same name and arguments. Add a counter to its arguments, or name the defaults 0.7{0}.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor HandledBackoff = new(
+        "COORD018",
+        "A handler acts on a backoff",
+        "Under the defaults before 0.7, this clause also catches a backoff, so its call of {0} can be made although the failed call later succeeds. Write 'catch (EffectFailure failure) when (!failure.Retryable)', or name the defaults 0.7{1}.",
         Category,
         DiagnosticSeverity.Info,
         isEnabledByDefault: true

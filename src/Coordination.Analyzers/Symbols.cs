@@ -19,6 +19,38 @@ internal static class Symbols
             call.TargetMethod.IsExtensionMethod ? call.Arguments.FirstOrDefault(one => one.Parameter?.Ordinal == 0)?.Value : call.Instance
         )?.Unconverted();
 
+    /// <summary>A <c>TestAgentContext</c> does not count: the code that has one is a test, which no replay runs.</summary>
+    public static bool IsContext(this ITypeSymbol? type) => type?.Name == "AgentContext" && type.FullName() == StepBody.Context;
+
+    /// <summary>Whether the method gets the context as an argument, or from its object.</summary>
+    public static bool HasContext(this IMethodSymbol method) =>
+        method.Parameters.Any(parameter => parameter.Type.IsContext()) || (!method.IsStatic && method.ContainingType.HoldsContext());
+
+    public static bool HoldsContext(this INamedTypeSymbol? type) =>
+        type is not null
+        && (
+            type.GetMembers().OfType<IFieldSymbol>().Any(one => one.Type.IsContext())
+            || type.InstanceConstructors.Any(one => one.Parameters.Any(parameter => parameter.Type.IsContext()))
+            || type.BaseType.HoldsContext()
+        );
+
+    /// <summary>The type of a collection's elements; null for any other type.</summary>
+    public static ITypeSymbol? ElementType(this ITypeSymbol? type) =>
+        type
+            ?.AllInterfaces.Append(type as INamedTypeSymbol)
+            .FirstOrDefault(one => one?.OriginalDefinition.SpecialType == SpecialType.System_Collections_Generic_IEnumerable_T)
+            ?.TypeArguments[0];
+
+    /// <summary>Whether the type, one of its type arguments or a member of an anonymous type fits.</summary>
+    public static bool Mentions(this ITypeSymbol? type, Func<ITypeSymbol, bool> fits) =>
+        type is not null
+        && (
+            fits(type)
+            || (type is IArrayTypeSymbol array && array.ElementType.Mentions(fits))
+            || (type is INamedTypeSymbol named && named.TypeArguments.Any(one => one.Mentions(fits)))
+            || (type.IsAnonymousType && type.GetMembers().OfType<IPropertySymbol>().Any(one => one.Type.Mentions(fits)))
+        );
+
     public static bool IsOnContext(this IInvocationOperation call) => call.Receiver()?.Type.IsA(StepBody.Context) == true;
 
     /// <summary>Whether the call submits a run, or sends a message to a run or a conversation.</summary>

@@ -11,7 +11,7 @@ internal static class UnjournaledCalls
 
     public static IEnumerable<Diagnostic> Check(StepBody body)
     {
-        foreach (var call in body.Calls)
+        foreach (var call in body.Calls.Where(call => !(IsWrite(call, body) && call.IsDeclaredHarmless())))
         {
             if (AsksModel(call) && call.Receiver() is { } client && body.IsInjected(client))
             {

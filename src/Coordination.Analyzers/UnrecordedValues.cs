@@ -19,7 +19,7 @@ internal static class UnrecordedValues
             select Diagnostic.Create(Rules.UnrecordedValue, source.Syntax.GetLocation(), source.Syntax, call.TargetMethod.Name, remedy);
     }
 
-    private static bool IsJournaled(IInvocationOperation call) =>
+    public static bool IsJournaled(IInvocationOperation call) =>
         UnjournaledCalls.AsksModel(call)
         || (call.TargetMethod.ContainingType.FullName(), call.TargetMethod.Name)
             is
@@ -35,7 +35,7 @@ internal static class UnrecordedValues
                 or
                 ("Coordination.Mcp.McpAgentContextExtensions", "CallMcpAsync");
 
-    private static string? RemedyFor(IOperation source)
+    public static string? RemedyFor(IOperation source)
     {
         ISymbol? member = source switch
         {

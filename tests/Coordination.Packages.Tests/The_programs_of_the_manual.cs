@@ -75,7 +75,7 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
         {
             outside.Write(
                 "Directory.Build.props",
-                "<Project><PropertyGroup><CoordinationAnalysis>all</CoordinationAnalysis></PropertyGroup></Project>"
+                "<Project><PropertyGroup><CoordinationAnalysis>0.7</CoordinationAnalysis></PropertyGroup></Project>"
             );
             foreach (var page in Pages)
             {

@@ -79,6 +79,8 @@ public sealed class The_analyzer
     [InlineData(
         """var chat = context.Model(model); await chat.GetResponseAsync("a"); await context.ToolLoop(kept).GetResponseAsync("b");"""
     )]
+    [InlineData("""using (context.Unrecorded()) await http.PostAsync("/ping", null);""")]
+    [InlineData("""using var harmless = context.Unrecorded(); await http.PostAsync("/ping", null);""")]
     [InlineData("""model = context.Model(model); await model.GetResponseAsync("Hello");""")]
     [InlineData("""await context.Effect("e", EffectClass.Keyed, input, (_, token) => http.PostAsync("/mail", null, token));""")]
     [InlineData(
@@ -218,6 +220,10 @@ public sealed class The_analyzer
     [InlineData("default", "")]
     [InlineData("strict", "COORD001 COORD002 COORD003")]
     [InlineData("all", "COORD001 COORD002 COORD003 COORD005 COORD006 COORD007 COORD008 COORD009")]
+    [InlineData(
+        "0.7",
+        "COORD001 COORD002 COORD003 COORD005 COORD006 COORD007 COORD008 COORD009 COORD010 COORD011 COORD012 COORD013 COORD014 COORD015 COORD016 COORD017 COORD018"
+    )]
     public void Names_every_suggestion_at_each_level_and_adds_no_warning_to_a_released_level(string level, string warnings)
     {
         var lines = File.ReadAllLines(Path.Combine(ManualBlock.Root, $"src/Coordination.Workers/buildTransitive/{level}.globalconfig"));

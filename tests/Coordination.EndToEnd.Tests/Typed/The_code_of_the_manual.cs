@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Xml.Linq;
 using Coordination.Analyzers;
+using Coordination.EndToEnd.Tests.Analysis;
 using Coordination.Testing;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -53,7 +54,7 @@ public sealed class The_code_of_the_manual
             if (places.Count == 0)
                 continue;
 
-            var analysis = Compile(project, files).WithAnalyzers([new AgentAnalyzer()]);
+            var analysis = Compile(project, files).WithAnalyzers([new AgentAnalyzer()], AnalyzedAgent.OptionsWith("0.7"));
             foreach (var spans in places)
             {
                 var model = analysis.Compilation.GetSemanticModel(
@@ -73,16 +74,18 @@ public sealed class The_code_of_the_manual
     }
 
     [Fact]
-    public void And_the_samples_use_no_hidden_name()
+    public async Task And_the_samples_break_no_rule_and_use_no_hidden_name()
     {
         var ofPackage = UsingsOf(Path.Combine(ManualBlock.Root, "src/Coordination.Hosting/buildTransitive/Coordination.props"));
-        var models = Directory
+        var samples = Directory
             .GetFiles(Path.Combine(ManualBlock.Root, "samples"), "*.csproj", SearchOption.AllDirectories)
             .Select(project => Path.GetDirectoryName(project)!)
             .Select(folder => Compile(folder, Sources(folder), [.. ofPackage, "Microsoft.AspNetCore.Builder"]))
-            .SelectMany(sample => sample.SyntaxTrees.Select(tree => sample.GetSemanticModel(tree)))
             .ToList();
+        var models = samples.SelectMany(sample => sample.SyntaxTrees.Select(tree => sample.GetSemanticModel(tree))).ToList();
 
+        foreach (var sample in samples)
+            (await sample.WithAnalyzers([new AgentAnalyzer()]).GetAnalyzerDiagnosticsAsync(CancellationToken.None)).ShouldBeEmpty();
         models.ShouldNotBeEmpty();
         models.SelectMany(model => HiddenNames(model, model.SyntaxTree.GetRoot().Span)).ShouldBeEmpty();
     }
