@@ -18,6 +18,8 @@ interface Request {
   origin?: string | URL
   /** Where `node:http` sends it. */
   host?: string
+  /** Only `node:http` has it. */
+  getHeaders?(): object
 }
 
 /** The connections whose writes are no requests of their own: those of HTTP, and the one to the gateway. */
@@ -47,9 +49,26 @@ function watchRequests(): void {
   function failed(message: unknown): void {
     const { request, error } = message as { request: Request; error: unknown }
     if (isConnectFault(error)) senders.get(request)?.sent.delete(request)
+    else senders.get(request)?.hazards.ended(request)
+  }
+  function started(message: unknown): void {
+    const { request, headers } = message as { request: Request; headers?: string }
+    const lines =
+      headers ??
+      Object.entries(request.getHeaders?.() ?? {})
+        .map(header => header.join(': '))
+        .join('\n')
+    const scope = senders.get(request)
+    if (!scope?.isStep) scope?.hazards.sent(request, request.method, `${request.origin ?? request.host}${request.path}`, lines)
+  }
+  function answered(message: unknown): void {
+    const { request, response } = message as { request: Request; response: { statusCode: number } }
+    senders.get(request)?.hazards.ended(request, response.statusCode)
   }
   for (const channel of ['undici:request:create', 'http.client.request.created', 'http.client.request.start']) subscribe(channel, created)
   for (const channel of ['undici:request:error', 'http.client.request.error']) subscribe(channel, failed)
+  for (const channel of ['undici:client:sendHeaders', 'http.client.request.start']) subscribe(channel, started)
+  for (const channel of ['undici:request:headers', 'http.client.response.finish']) subscribe(channel, answered)
 }
 
 /** A mail, a query or a cache's command is a request too. */
@@ -70,7 +89,8 @@ function watchIds(): void {
     const draw = owner.randomUUID.bind(owner)
     owner.randomUUID = (...args) => {
       const [id, flow] = [draw(...args), flows.getStore()]
-      if (flow?.scope.isStep && !flow.allowsUnrecorded) flow.scope.unrecorded.drew(id)
+      if (!flow?.scope.isStep) flow?.scope.hazards.drew(id)
+      else if (!flow.allowsUnrecorded) flow.scope.unrecorded.drew(id)
       return id
     }
   }

@@ -7,6 +7,7 @@ import { behaviorsOf, type Behavior } from './defaults.ts'
 import { CoordinationError, PermanentFailure, Suspended } from './errors.ts'
 import { Aborted, callFacts, fromWire, toWire, Unrecordable } from './failures.ts'
 import { AWAIT_ALL, Guards } from './guards.ts'
+import { Hazards } from './hazards.ts'
 import { encode, INEXACT, type JsonObject } from './json.ts'
 import { logError } from './log.ts'
 import type { CallMessage, DeliverMessage, StartMessage } from './protocol.ts'
@@ -130,6 +131,7 @@ export class Scope {
   readonly unrecorded = new UnrecordedWork()
   /** The method of each HTTP request that a call's function has sent, and OTHER for each other connection. */
   readonly sent = new Map<object, string>()
+  readonly hazards = new Hazards()
   isReplaying: boolean
   isSuspended = false
   readonly #controller = new AbortController()
@@ -182,7 +184,7 @@ export class Scope {
     if (!members.error) this.unrecorded.checkIds(op, () => encode(members))
     for (const problem of this.unrecorded.unreported.splice(0)) this.#append('unrecorded', { problem })
     const { changed } = this.unrecorded
-    return this.#append(op, op === 'return' && changed ? { ...members, changed } : members)
+    return this.#append(op, op === 'return' ? { ...members, ...this.hazards.facts, changed: changed || undefined } : members)
   }
 
   /** Ends the scope with this error, whatever its code does next. */

@@ -254,6 +254,11 @@ internal sealed class RemoteScope
                 ToolRequests.ReportChangedContext(request.Context.Session, problem);
             }
 
+            if (isCall)
+            {
+                EffectScope.Current?.Guard?.NoteReported(request.Json.Flag("randomKey"), request.Json.Flag("resent"));
+            }
+
             Finish("finished", error, request.Json.Value("value"));
             _ = error is null && open.Count > 0 ? returned.CancelAsync() : null;
         }

@@ -143,6 +143,67 @@ public sealed class Code_in_an_SDK(Code_in_an_SDK.Programs programs) : IClassFix
         (await trial.CallsAsync()).ShouldHaveSingleItem();
     }
 
+    [Theory, MemberData(nameof(Sdks))]
+    public async Task Does_not_repeat_a_keyed_effect_whose_client_has_drawn_a_key_or_is_warned_under_the_old_defaults(string sdk)
+    {
+        SourceTrial Paying(string key, ReleaseDefaults defaults) =>
+            Trial(
+                sdk,
+                "async def pay(key):\n    drawn = str(uuid.uuid4())\n"
+                    + $"    await HTTP.post(URL, headers={{'Idempotency-Key': {key}}})\n    raise ConnectionResetError()\n"
+                    + "await ctx.effect('pay', 'keyed', None, pay, most_calls=2)",
+                "await ctx.effect('pay', 'keyed', null, async ({ key }) => {\nconst drawn = crypto.randomUUID()\n"
+                    + $"await fetch(url, {{ method: 'POST', headers: {{ 'Idempotency-Key': {key} }} }})\n"
+                    + "throw Object.assign(new Error(), { code: 'ECONNRESET' }) }, { mostCalls: 2 })",
+                defaults
+            );
+        async Task<(int Calls, bool IsMarked)> EndAsync(SourceTrial trial)
+        {
+            (await trial.RunAsync()).End.ShouldBeOfType<InputRequiredException>();
+            var calls = (await RecordsAsync(trial)).Count(record => record.Kind == JournalKind.Intent);
+            return (
+                calls,
+                (await WarningsAsync(trial)).Any(warning => warning.Contains("random idempotency key", StringComparison.Ordinal))
+            );
+        }
+
+        (await EndAsync(Paying("drawn", ReleaseDefaults.Newest))).ShouldBe((1, true));
+        (await EndAsync(Paying("drawn", ReleaseDefaults.Find("0.6")!))).ShouldBe((2, true));
+        (await EndAsync(Paying("key", ReleaseDefaults.Newest))).ShouldBe((2, false));
+    }
+
+    [Theory]
+    [InlineData("python", "for _ in 'ab': await HTTP.post(URL, content='a')", 1)]
+    [InlineData("python", "for body in 'ab': await HTTP.post(URL, content=body)", 0)]
+    [InlineData("typescript", "for (const _ of 'ab') await fetch(url + '/busy', { method: 'POST' })", 1)]
+    [InlineData("typescript", "for (const _ of 'ab') await post(url)", 0)]
+    public async Task Is_warned_if_an_irreversible_effect_sends_a_request_again(string sdk, string sends, int warnings)
+    {
+        var trial = Trial(
+            sdk,
+            $"async def mail(key):\n    {sends}\nawait ctx.effect('mail', 'irreversible', None, mail)",
+            $"await ctx.effect('mail', 'irreversible', null, async () => {{ {sends} }})"
+        );
+
+        (await trial.RunAsync()).End.ShouldBeNull();
+
+        (await WarningsAsync(trial)).Length.ShouldBe(warnings);
+    }
+
+    [Fact]
+    public async Task In_Python_catches_a_refusal_whose_status_is_named_as_in_Stripe_s_errors()
+    {
+        var trial = Trial(
+            "python",
+            "class CardError(Exception):\n    http_status, headers = 404, {}\n"
+                + "async def pay(key):\n    await HTTP.post(URL + '/missing')\n    raise CardError()\n"
+                + "try:\n    await ctx.effect('pay', 'keyed', None, pay)\nexcept EffectFailure:\n    out.append('declined')",
+            ""
+        );
+
+        (await trial.RunAsync()).Results.ShouldBe(["declined"]);
+    }
+
     [Theory]
     [InlineData("python", "key=month", "once=True"), InlineData("typescript", "{ key: month }", "{ once: true }")]
     public async Task Is_warned_of_a_repeated_effect_in_its_own_language_under_the_old_defaults(string sdk, string loop, string retry)

@@ -22,6 +22,7 @@ _NOT_JSON = ("Unable to serialize unknown type", "Out of range float values")
 _NOT_SENT = {"ConnectError", "ConnectTimeout", "PoolTimeout", "ClientConnectorError"}
 _TIMED_OUT = {"TimeoutException", "Timeout"}
 _BROKEN = {"NetworkError", "RemoteProtocolError", "ClientConnectionError", "ClientPayloadError", "ConnectionError"}
+_STATUS_NAMES = ("status_code", "status", "http_status")
 _HTTP_CLIENTS = {"httpx", "httpx2", "aiohttp", "requests"}
 
 
@@ -159,7 +160,7 @@ def _network_facts(error: BaseException) -> JsonObject:
 
 def _status_facts(error: BaseException) -> JsonObject:
     for source in (getattr(error, "response", None), error):
-        status = getattr(source, "status_code", None) or getattr(source, "status", None)
+        status = next(filter(None, (getattr(source, name, None) for name in _STATUS_NAMES)), None)
         headers = getattr(source, "headers", None)
         if isinstance(status, int) and 300 <= status <= 599 and headers is not None and hasattr(headers, "get"):
             return members(kind="status", status=status, retryAfterMs=_retry_after(str(headers.get("Retry-After"))))

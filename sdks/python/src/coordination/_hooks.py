@@ -67,6 +67,7 @@ def _note_bytes(scope: Scope, channel: object, data: Any) -> None:
         return
     line = _REQUEST_LINE.match(head)
     if not line and id(channel) in scope.channels:
+        scope.hazards.add(id(channel), head, len(data))
         return
     scope.channels.add(id(channel))
     method, path = (line[1].decode(), line[2].decode("latin-1").partition("?")[0]) if line else ("OTHER", "")
@@ -74,6 +75,8 @@ def _note_bytes(scope: Scope, channel: object, data: Any) -> None:
         return
     if not scope.is_step:
         scope.sent.append(method)
+        if line:
+            scope.hazards.begin(id(channel), method, head)
     elif line and not IS_ALLOWED.get():
         host = re.search(rb"\r\nhost: *([\w.:\[\]-]+)", head, re.IGNORECASE)
         scope.unrecorded.note(
@@ -94,8 +97,11 @@ def _noting_ids(urandom: Callable[[int], bytes]) -> Any:
     @functools.wraps(urandom)
     def noting(size: int, /) -> bytes:
         drawn = urandom(size)
-        if size == _UUID_BYTES and (scope := SCOPE.get()) and scope.is_step and not IS_ALLOWED.get():
-            scope.unrecorded.drew(drawn)
+        if size == _UUID_BYTES and (scope := SCOPE.get()):
+            if not scope.is_step:
+                scope.hazards.drew(drawn)
+            elif not IS_ALLOWED.get():
+                scope.unrecorded.drew(drawn)
         return drawn
 
     return noting

@@ -9,6 +9,7 @@ from typing import Any, TypeAlias
 
 from . import _defaults, _failures
 from ._activation import Activity
+from ._hazards import Hazards
 from ._json import Json, JsonObject, encode
 from ._unrecorded import UnrecordedWork
 from ._values import Unrecordable
@@ -131,6 +132,7 @@ class Scope:
         self.unrecorded = UnrecordedWork()
         self.sent: list[str] = []
         """The method of each HTTP request that a call's function has sent, and OTHER for each other connection."""
+        self.hazards = Hazards()
         self.channels: set[int] = set()
         self._write = write
         self._batch: list[bytes] = []
@@ -250,7 +252,7 @@ class Scope:
             members["changed"] = self.unrecorded.changed
         while self.unrecorded.unreported:
             self._append("unrecorded", self.unrecorded.unreported.popleft())
-        return self._append(op, members)
+        return self._append(op, members | self.hazards.facts() if op == "return" else members)
 
     def _append(self, op: str, members: JsonObject) -> int:
         request = {name: value for name, value in members.items() if value is not None or name in _NULLABLE}

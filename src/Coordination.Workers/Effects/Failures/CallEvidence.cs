@@ -40,6 +40,11 @@ internal static class CallEvidence
             verdict = verdict with { Certain = false, Detail = $"{verdict.Detail} {cause}, so it may have acted.".TrimStart() };
         }
 
+        if (!verdict.Certain && scope.Guard?.LostKey is { } lost)
+        {
+            return new CallVerdict(Certain: false, Retryable: false, ReasonCode.NonRetryable, lost);
+        }
+
         // A repeat is safe for these classes, and may spare a person the question.
         var isRepeated = defaults.DoubtsErrors && tool.Class is EffectClass.Idempotent or EffectClass.Keyed;
         return isRepeated && !verdict.Retryable && (isDoubted || verdict.Text is not null)

@@ -31,6 +31,9 @@ internal sealed class EffectRequests(RequestSettings settings)
     /// <summary>Why the call is incomplete even if its function returns: a withheld request may have been no copy.</summary>
     public string? Gap { get; private set; }
 
+    /// <summary>Why a keyed effect must not be repeated after an unknown outcome.</summary>
+    public string? LostKey { get; private set; }
+
     /// <summary>For a client of the library, which judges its own requests.</summary>
     public static void Exempt(HttpRequestMessage message) => message.Options.Set(Exempted, true);
 
@@ -90,6 +93,27 @@ internal sealed class EffectRequests(RequestSettings settings)
         {
             settings.Warn(
                 $"Effect {settings.Tool} has sent a request without its key, because it has used HttpClient.Send. Use SendAsync, or name the defaults 0.7."
+            );
+        }
+    }
+
+    /// <summary>Judges what a program in another language has observed of its function, whose requests the worker cannot withhold.</summary>
+    /// <param name="hasRandomKey">Whether it has sent an idempotency key that it has drawn itself.</param>
+    /// <param name="hasResent">Whether it may have repeated a request.</param>
+    public void NoteReported(bool hasRandomKey, bool hasResent)
+    {
+        if (hasRandomKey && settings.Class == EffectClass.Keyed)
+        {
+            var problem =
+                $"Effect {settings.Tool} has sent a random idempotency key, so another call would act again. Pass the effect's key to the client library.";
+            LostKey = IsStrict ? problem : null;
+            settings.Warn(problem);
+        }
+
+        if (hasResent && settings.IsAtMostOnce)
+        {
+            settings.Warn(
+                $"Effect {settings.Tool} must happen at most once, but seems to have sent a request again. Turn off the retries of its client."
             );
         }
     }

@@ -53,7 +53,7 @@ internal sealed class Version2Agents(Transcript transcript)
             var outcome =
                 task == "propagate"
                     ? """ "error": { "kind": "permanent", "message": "It is closed." } """
-                    : """ "unrecordable": "It is a socket." """;
+                    : """ "unrecordable": "It is a socket.", "randomKey": false, "resent": false """;
             scope.Add("effect", Effect("measure"), _ => Task.FromResult<object>(Json(outcome)));
             return new { error = new { kind = "permanent", @ref = (await ErrorAsync(scope)).GetProperty("ref") } };
         }
