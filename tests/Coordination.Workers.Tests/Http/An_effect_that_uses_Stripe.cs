@@ -135,7 +135,7 @@ public sealed class An_effect_that_uses_Stripe
     {
         var trial = new Trial(EffectClass.Irreversible);
 
-        (await trial.RunAsync(_ => throw new ArgumentException("The amount is negative."))).ShouldBe(Trial.InDoubt);
+        (await trial.RunAsync(_ => Task.FromResult(new string('a', -trial.Calls)))).ShouldBe(Trial.InDoubt);
 
         trial.Question!.ShouldContain("throw PermanentFailure");
     }

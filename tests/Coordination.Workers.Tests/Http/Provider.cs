@@ -71,7 +71,7 @@ internal sealed partial class Provider : IDisposable
         listener.Dispose();
     }
 
-    [GeneratedRegex("[0-9a-f]{8}-[0-9a-f-]{27}(?=(--)?\r\n)")]
+    [GeneratedRegex("[0-9a-f]{8}-[0-9a-f-]{27}(?=(--)?\r\n)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Boundary { get; }
 
     private async Task ServeAsync()

@@ -53,6 +53,24 @@ public sealed class The_requests_of_an_effect : IDisposable
         trial.Marks.ShouldHaveSingleItem().ShouldContain("with the key of the first");
     }
 
+    [Theory, InlineData(false, 1), InlineData(true, 0)]
+    public async Task Are_committed_before_they_are_sent_unless_a_transaction_may_lock_the_store(bool isTransaction, int committed)
+    {
+        using var provider = new Provider(Fate.Hangs);
+        var trial = new Trial(EffectClass.Keyed);
+
+        var running = trial.RunAsync(_ =>
+        {
+            EffectScope.Current!.RollsBack = isTransaction;
+            return PayAsync(provider, "Ada");
+        });
+        await provider.Hanging;
+
+        (await trial.CommittedRequestsAsync()).ShouldBe(committed);
+        provider.Release();
+        (await running, await trial.CommittedRequestsAsync()).ShouldBe((Trial.Done, 1));
+    }
+
     [Fact]
     public async Task Keep_their_keys_in_another_order()
     {

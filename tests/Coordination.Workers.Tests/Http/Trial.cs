@@ -24,6 +24,9 @@ internal sealed class Trial(EffectClass effectClass, string defaults = TestDefau
 
     public TestAgentContext Context => context ??= new TestAgentContext(journal) { Defaults = defaults };
 
+    public async Task<int> CommittedRequestsAsync() =>
+        (await journal.LoadAsync(CancellationToken.None)).Count(record => record.Tool == "http-request");
+
     public async Task NextAttemptAsync() => context = await Context.NextAttemptAsync();
 
     public async Task ResolveAsync(string verdict) =>

@@ -22,12 +22,27 @@ internal sealed class RequestJournal(SessionSettings settings, StepJournal journ
             {
                 IsStrict = journal.Defaults.MatchesRequests,
                 Keys = new KeyMatcher(intent.Key, state.Calls, state.DismissedCalls, state.Calls > 1 ? Of(intent.Key) : []),
-                CommitAsync = (record, request) => journal.AppendAsync(Add(intent.Key, record, $"{request}")),
+                CommitAsync = (record, request) => CommitAsync(Add(intent.Key, record, $"{request}")),
                 NoteRefusal = (record, request) => journal.AddLater(Add(intent.Key, record, $"{request} was refused")),
                 Warn = warn,
                 LogDuplicate = request => settings.Logger.RequestResent(intent.Tool.Id, request.Method.Method, request.Host),
             }
         );
+    }
+
+    /// <summary>An open transaction may hold the only write lock of the store's SQLite file, so its records wait for the call's outcome.</summary>
+    private Task CommitAsync(JournalRecord record)
+    {
+        for (var scope = EffectScope.Current; scope is not null; scope = scope.Outer)
+        {
+            if (scope.RollsBack)
+            {
+                journal.AddLater(record);
+                return Task.CompletedTask;
+            }
+        }
+
+        return journal.AppendAsync(record);
     }
 
     /// <summary>Parallel commits can overtake each other, so a request's latest record is found by its call.</summary>
