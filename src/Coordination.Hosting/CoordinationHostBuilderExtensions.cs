@@ -7,6 +7,7 @@ using Coordination.Workers;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 
 namespace Microsoft.Extensions.Hosting;
 
@@ -15,9 +16,9 @@ public static class CoordinationHostBuilderExtensions
 {
 #pragma warning disable RS0026, RS0027 // The overloads differ in a required parameter.
     /// <inheritdoc cref="AddCoordination(IHostApplicationBuilder, Action{CoordinationOptions}?)"/>
-    /// <param name="builder">The application's builder. Its configuration is read during this call.</param>
+    /// <param name="builder">The application's builder. Its configuration is read during this call and, under the defaults 0.7, whenever a source is added to it.</param>
     /// <param name="defaults">The release whose defaults the program wants, such as <c>0.7</c>. It overrides the setting <c>Coordination:Defaults</c>.</param>
-    /// <param name="configure">Changes the options, after the configuration has been applied to them.</param>
+    /// <param name="configure">Changes the options, each time the configuration has been applied to them.</param>
     /// <exception cref="ArgumentException">This release does not know those defaults.</exception>
     [OverloadResolutionPriority(-1)]
     public static IServiceCollection AddCoordination(
@@ -38,8 +39,8 @@ public static class CoordinationHostBuilderExtensions
     /// <c>coordination-database</c> and <c>coordination-broker</c>, the program runs on PostgreSQL and RabbitMQ, in the role that <c>Coordination:Role</c> names.
     /// Add agents with <c>AddAgent</c>, before or after this call.
     /// </summary>
-    /// <param name="builder">The application's builder. Its configuration is read during this call.</param>
-    /// <param name="configure">Changes the options, after the configuration has been applied to them.</param>
+    /// <param name="builder">The application's builder. Its configuration is read during this call and, under the defaults 0.7, whenever a source is added to it.</param>
+    /// <param name="configure">Changes the options, each time the configuration has been applied to them.</param>
     /// <returns>The builder's services.</returns>
     /// <exception cref="InvalidOperationException">The configuration is incomplete or contradictory, or Coordination has been added before.</exception>
     public static IServiceCollection AddCoordination(this IHostApplicationBuilder builder, Action<CoordinationOptions>? configure = null)
@@ -48,18 +49,31 @@ public static class CoordinationHostBuilderExtensions
         var services = builder.Services;
         RefuseSecondCall(services);
         var settings = HostingSettings.Read(builder.Configuration, configure);
+        var late = new LateSettings(builder, settings.Options, configure);
+        var workers = WorkerSetup.Of(services);
+        // The host reads its options while it is built. WebApplicationFactory can lose the error of a later start.
+        services.AddOptions<HostOptions>().PostConfigure<ILogger<RoleStart>>((_, logger) => late.CheckOnce(logger));
+        var own = new ReplaceableServices(services);
+        Apply(settings);
+        late.Follow(Apply);
+        return services;
+
+        void Apply(HostingSettings current)
+        {
+            workers.UseStrictReplay(current.Options.StrictReplay);
+            // A host accepts plans for the agents that it omits, before their first worker has started.
+            workers.OmitAgents(current.Options.ExecutesSteps ? null : current.Options.Runs.AgentTypes);
+            own.Replace(() => Register(services, current));
+        }
+    }
+#pragma warning restore RS0026, RS0027
+
+    private static void Register(IServiceCollection services, HostingSettings settings)
+    {
         var options = settings.Options;
-        if (ProgramDefaults.Of(services, builder.Configuration).ReadsWorkerSettings)
+        if (ProgramDefaults.Of(services).ReadsWorkerSettings)
         {
             settings.ConfigureWorkers(services);
-        }
-
-        var workers = WorkerSetup.Of(services);
-        workers.UseStrictReplay(options.StrictReplay);
-        if (!options.ExecutesSteps)
-        {
-            // A host then accepts plans for the program's agents before their first worker has started.
-            workers.OmitAgents(options.Runs.AgentTypes);
         }
 
         // A call of AddStrictChecks outranks the option.
@@ -81,9 +95,8 @@ public static class CoordinationHostBuilderExtensions
         }
 
         // These are the tables for which the process waits. A team may not read the migration history of the others.
-        return settings.IsTeam ? services.AddWorkersSchema() : services.AddFullSchema();
+        _ = settings.IsTeam ? services.AddWorkersSchema() : services.AddFullSchema();
     }
-#pragma warning restore RS0026, RS0027
 
     private static void Configure(CoordinationBuilder engine, HostingSettings settings)
     {

@@ -28,6 +28,18 @@ internal static class SettingKeys
 
     public static bool IsKnown(string key) => OfApplication.Concat(OfTool).Contains(key, StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>Whether a setting is read when the services are registered. The defaults are fixed before that, and the other sections are read later.</summary>
+    public static bool DecidesServices(string path) =>
+        path.Split(':') is [var section, var key, ..]
+        && (
+            section.Equals("ConnectionStrings", StringComparison.OrdinalIgnoreCase)
+                ? key.Replace("-", "", StringComparison.Ordinal).ToUpperInvariant() is "COORDINATIONDATABASE" or "COORDINATIONBROKER"
+                : section.Equals("Coordination", StringComparison.OrdinalIgnoreCase)
+                    && !OfTool
+                        .Concat(["Defaults", "Outbox", "Worker", "Deployment", "MetricsUrl"])
+                        .Contains(key, StringComparer.OrdinalIgnoreCase)
+        );
+
     /// <summary>Describes each setting whose name, in lower case and without separators, looks like one of ours.</summary>
     public static IEnumerable<string> Resembling(
         IConfiguration configuration,

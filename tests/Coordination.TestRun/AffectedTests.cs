@@ -27,6 +27,7 @@ internal static class AffectedTests
         ["Trip"] = ["Gateway"],
         ["Workers"] = ["Workers", "Models", "Simulation"],
         ["Api.Worker"] = ["Api"],
+        ["TestHost.Site"] = ["TestHost"],
         ["Contracts.Gate"] = ["Contracts"],
         ["Faults.Node"] = ["Faults"],
         ["Faults.Sink"] = ["Faults"],

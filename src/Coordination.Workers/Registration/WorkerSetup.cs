@@ -21,6 +21,8 @@ internal sealed class WorkerSetup(IServiceCollection services)
         return setup;
     }
 
+    public bool HasOmittedAgents => omittedTypes is not null && agents.Count > 0;
+
     /// <summary>Sets strict replay for every agent whose own options do not.</summary>
     public void UseStrictReplay(bool isStrict)
     {
@@ -28,10 +30,15 @@ internal sealed class WorkerSetup(IServiceCollection services)
         agents.ForEach(Apply);
     }
 
-    /// <summary>Keeps all agents out of the container, and adds their agent types to <paramref name="types"/> instead.</summary>
-    public void OmitAgents(ICollection<string> types)
+    /// <summary>Keeps all agents out of the container, and adds their agent types to <paramref name="types"/> instead. Null admits the later ones again.</summary>
+    public void OmitAgents(ICollection<string>? types)
     {
         omittedTypes = types;
+        if (types is null)
+        {
+            return;
+        }
+
         agents.ForEach(Apply);
         registered.ForEach(service => services.Remove(service));
         registered.Clear();
