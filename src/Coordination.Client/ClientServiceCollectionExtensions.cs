@@ -134,5 +134,9 @@ public static class ClientServiceCollectionExtensions
     }
 
     private static ClientChecks ChecksOf(IServiceProvider services) =>
-        new(services.GetService<ILogger<RunClient>>() ?? NullLogger<RunClient>.Instance, StrictChecks.AreOn(services), ProgramDefaults.Of(services));
+        new(
+            services.GetService<ILogger<RunClient>>() ?? NullLogger<RunClient>.Instance,
+            StrictChecks.AreOn(services),
+            ProgramDefaults.Of(services)
+        );
 }

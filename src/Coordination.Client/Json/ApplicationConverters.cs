@@ -50,6 +50,7 @@ internal sealed class ApplicationConverters : JsonConverterFactory
         || type == typeof(object)
         || type == typeof(JsonElement)
         || type.IsAssignableTo(typeof(JsonNode))
+        || type.Namespace == "Microsoft.Extensions.AI"
         || type.Assembly == typeof(ApplicationConverters).Assembly
         || type.Assembly == typeof(Envelope).Assembly;
 

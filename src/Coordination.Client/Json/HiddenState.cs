@@ -55,7 +55,8 @@ internal sealed class HiddenState
 
         if (original is IEnumerable items && copy is IEnumerable copies)
         {
-            return CompareItems(items, copies, pointer) ?? (type == copy.GetType() ? CompareFields(original, copy, isEqual, pointer) : null);
+            return CompareItems(items, copies, pointer)
+                ?? (type == copy.GetType() ? CompareFields(original, copy, isEqual, pointer) : null);
         }
 
         if (!copy.GetType().IsInstanceOfType(original))
@@ -69,7 +70,9 @@ internal sealed class HiddenState
         }
 
         // A class of the platform is compared by its equality, or else by the members that are read, which may hold the application's values.
-        var members = (contract?.Properties ?? []).Where(one => one.Get is not null && (one.Set ?? (object?)one.AssociatedParameter) is not null);
+        var members = (contract?.Properties ?? []).Where(one =>
+            one.Get is not null && (one.Set ?? (object?)one.AssociatedParameter) is not null
+        );
         return members.Any() && isEqual is not true
                 ? First(members, member => Compare(member.Get!(original), member.Get!(copy), JsonPointer.Append(pointer, member.Name)))
             : isEqual is false && !type.IsValueType && StateFields.IsData(original) ? pointer
@@ -112,7 +115,9 @@ internal sealed class HiddenState
     }
 
     /// <summary>A default <c>ImmutableArray</c> cannot be enumerated.</summary>
-    private static bool IsUnset(IEnumerable items) => items is ValueType && items.Equals(RuntimeHelpers.GetUninitializedObject(items.GetType()));
+    private static bool IsUnset(IEnumerable items) =>
+        items is ValueType && items.Equals(RuntimeHelpers.GetUninitializedObject(items.GetType()));
 
-    private static string? First<T>(IEnumerable<T> parts, Func<T, string?> compare) => parts.Select(compare).FirstOrDefault(found => found is not null);
+    private static string? First<T>(IEnumerable<T> parts, Func<T, string?> compare) =>
+        parts.Select(compare).FirstOrDefault(found => found is not null);
 }

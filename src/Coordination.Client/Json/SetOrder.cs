@@ -65,12 +65,18 @@ internal sealed class SetOrder
 
     private static JsonSerializerOptions Deep { get; } = new() { Encoder = AgentJson.Options.Encoder };
 
-    private static string TextOf(JsonNode? item) => Encoding.UTF8.GetString(CanonicalForms.Verbatim(JsonSerializer.SerializeToElement(item)));
+    private static string TextOf(JsonNode? item) =>
+        Encoding.UTF8.GetString(CanonicalForms.Verbatim(JsonSerializer.SerializeToElement(item)));
 
     private static Order OrderOf(Type type)
     {
         var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : null;
-        var isSet = type.GetInterfaces().Any(one => one.IsGenericType && one.GetGenericTypeDefinition() is var face && (face == typeof(ISet<>) || face == typeof(IReadOnlySet<>)));
+        var isSet = type.GetInterfaces()
+            .Any(one =>
+                one.IsGenericType
+                && one.GetGenericTypeDefinition() is var face
+                && (face == typeof(ISet<>) || face == typeof(IReadOnlySet<>))
+            );
         return definition == typeof(ImmutableHashSet<>) && HasRandomHash(type.GenericTypeArguments[0], depth: 0) ? Order.Random
             : definition == typeof(SortedSet<>) || definition == typeof(ImmutableSortedSet<>) ? Order.Meaningful
             : isSet || definition == typeof(ConcurrentBag<>) ? Order.Arbitrary
@@ -84,7 +90,8 @@ internal sealed class SetOrder
         || (
             depth < 4
             && type.GetMethod(nameof(GetHashCode), [])?.IsDefined(typeof(CompilerGeneratedAttribute)) is true
-            && type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic).Any(field => HasRandomHash(field.FieldType, depth + 1))
+            && type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+                .Any(field => HasRandomHash(field.FieldType, depth + 1))
         );
 
     private static bool ReachesSets(Type type, HashSet<Type> seen) =>

@@ -58,7 +58,9 @@ internal static class StateFields
         };
 
     public static bool HasEquality(Type type) =>
-        type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType is { } owner && owner != typeof(object) && owner != typeof(ValueType);
+        type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType is { } owner
+        && owner != typeof(object)
+        && owner != typeof(ValueType);
 
     public static bool IsIgnored(MemberInfo member) =>
         member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always };

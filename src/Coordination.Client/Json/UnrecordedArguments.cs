@@ -21,7 +21,12 @@ internal sealed class UnrecordedArguments(string[] scope)
     public static string? In(object? arguments, JsonElement json, IEnumerable<string> scope) =>
         ValueLoss.Try(() =>
             scope.Any() || !PlainValues.Includes(arguments, typeof(object), isUntyped: true)
-                ? new UnrecordedArguments([.. scope.Select(path => $"/{path.Replace('.', '/')}/")]).Visit(arguments, typeof(object), json, "")
+                ? new UnrecordedArguments([.. scope.Select(path => $"/{path.Replace('.', '/')}/")]).Visit(
+                    arguments,
+                    typeof(object),
+                    json,
+                    ""
+                )
                 : null
         );
 
@@ -33,23 +38,32 @@ internal sealed class UnrecordedArguments(string[] scope)
         }
 
         var contract = MemberAccess.ContractOf(value is IEnumerable && declared != typeof(object) ? declared : value.GetType());
-        if (contract.Kind == JsonTypeInfoKind.None || MemberAccess.ContractOf(declared) is { Kind: JsonTypeInfoKind.None, Type: var type } && type != typeof(object))
+        if (
+            contract.Kind == JsonTypeInfoKind.None
+            || MemberAccess.ContractOf(declared) is { Kind: JsonTypeInfoKind.None, Type: var type } && type != typeof(object)
+        )
         {
             // A converter that cannot read is trusted.
-            return CopyOf(json, declared == typeof(object) ? contract.Type : declared) is { } copy && HiddenState.Difference(value, copy) is { } lost
+            return
+                CopyOf(json, declared == typeof(object) ? contract.Type : declared) is { } copy
+                && HiddenState.Difference(value, copy) is { } lost
                 ? pointer + lost
                 : null;
         }
 
         return contract.Kind == JsonTypeInfoKind.Object
-            ? Untyped(value, declared, json, pointer) ?? Unwritten(value, contract, json, pointer) ?? InMembers(value, contract, json, pointer)
+            ? Untyped(value, declared, json, pointer)
+                ?? Unwritten(value, contract, json, pointer)
+                ?? InMembers(value, contract, json, pointer)
             : InItems(value, contract, json, pointer);
     }
 
     private string? InMembers(object value, JsonTypeInfo contract, JsonElement json, string pointer) =>
         contract
             .Properties.Where(member => member is { Get: not null, CustomConverter: null } && json.At(member.Name).ValueKind != default)
-            .Select(member => Visit(member.Get!(value), member.PropertyType, json.At(member.Name), JsonPointer.Append(pointer, member.Name)))
+            .Select(member =>
+                Visit(member.Get!(value), member.PropertyType, json.At(member.Name), JsonPointer.Append(pointer, member.Name))
+            )
             .FirstOrDefault(found => found is not null);
 
     private string? InItems(object value, JsonTypeInfo contract, JsonElement json, string pointer) =>
@@ -57,7 +71,8 @@ internal sealed class UnrecordedArguments(string[] scope)
             .Concat(json.AsMembers().Select(member => member.Value))
             .Zip(
                 MemberAccess.EntriesOf(value, contract),
-                (part, entry) => Visit(entry.Value, contract.ElementType!, part, $"{pointer}/{(contract.KeyType is null ? entry.Key : "*")}")
+                (part, entry) =>
+                    Visit(entry.Value, contract.ElementType!, part, $"{pointer}/{(contract.KeyType is null ? entry.Key : "*")}")
             )
             .FirstOrDefault(found => found is not null);
 
@@ -95,9 +110,12 @@ internal sealed class UnrecordedArguments(string[] scope)
         // Identifying adds public fields, internal properties, and the plain fields of a type without members.
         bool IsShown(StateField state) =>
             state.IsAutomatic || state.Field.IsPublic
-                ? json.At(state.Name).ValueKind != default || written.Exists(member => NameOf(member) == (state.Property?.Name ?? state.Field.Name))
+                ? json.At(state.Name).ValueKind != default
+                    || written.Exists(member => NameOf(member) == (state.Property?.Name ?? state.Field.Name))
                 : json.At(state.Field.Name).ValueKind != default && written.Count == 0
-                    || written.Exists(member => !IsAutomatic(member) && HiddenState.Difference(state.ValueIn(value), member.Get!(value)) is null);
+                    || written.Exists(member =>
+                        !IsAutomatic(member) && HiddenState.Difference(state.ValueIn(value), member.Get!(value)) is null
+                    );
     }
 
     private static string? NameOf(JsonPropertyInfo member) => (member.AttributeProvider as MemberInfo)?.Name;

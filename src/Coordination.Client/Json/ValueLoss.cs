@@ -59,7 +59,8 @@ internal sealed record ValueLoss(LossKind Kind, string Pointer, Type Root)
     /// <summary>Names the member in a sentence about the value.</summary>
     public string Phrase => Pointer.Length == 0 ? "it" : $"its member {Member}";
 
-    public CheckProblem Describe(string subject) => new($"{subject} would not come back equal: JSON does not restore {Phrase}. {Remedy}", Kind);
+    public CheckProblem Describe(string subject) =>
+        new($"{subject} would not come back equal: JSON does not restore {Phrase}. {Remedy}", Kind);
 
     /// <summary>Returns the losses of a value, the most telling one first.</summary>
     /// <param name="value">The value.</param>
@@ -93,7 +94,12 @@ internal sealed record ValueLoss(LossKind Kind, string Pointer, Type Root)
         var found = Between(
             value,
             type,
-            () => AgentJson.ReadAs(JsonElement.Parse(bytes) is var stored && SetOrder.HasRandom(stored, value, type) ? Write(value) : stored, type, reading),
+            () =>
+                AgentJson.ReadAs(
+                    JsonElement.Parse(bytes) is var stored && SetOrder.HasRandom(stored, value, type) ? Write(value) : stored,
+                    type,
+                    reading
+                ),
             Write
         );
         // An omitted member is no loss if the type computes it again.

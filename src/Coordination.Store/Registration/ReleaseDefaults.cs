@@ -71,6 +71,7 @@ internal sealed record ReleaseDefaults(string Release)
             ReadsLateSettings = true,
             MatchesRequests = true,
             TrustsRefusals = true,
+            KeepsScalarsOfResponses = true,
         };
 
     public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Release06, Newest];
@@ -243,6 +244,9 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether the order of any set's items is left out of keys and hashes. Otherwise only an order that differs between processes is.</summary>
     public bool SortsSets { get; private init; }
+
+    /// <summary>Whether a number, a time or an id in the additional properties of a model's response keeps its type. Otherwise it becomes a JSON element.</summary>
+    public bool KeepsScalarsOfResponses { get; private init; }
 
     /// <summary>Whether configuration that is added after <c>builder.AddCoordination</c> applies, or stops the start. Otherwise the program warns.</summary>
     public bool ReadsLateSettings { get; private init; }

@@ -96,7 +96,11 @@ internal sealed class StepRecords(IReadOnlyDictionary<string, RecordValue>? rece
         {
             if (Scheduler is { } scheduler)
             {
-                var request = new Request(RequestKind.RecordChange, name, $"{Stored(name).Version} {ArgumentHash.Of(given, scheduler.Settings.SortsSets)}");
+                var request = new Request(
+                    RequestKind.RecordChange,
+                    name,
+                    $"{Stored(name).Version} {ArgumentHash.Of(given, scheduler.Settings.SortsSets)}"
+                );
                 scheduler.Take(request, added => added with { Value = Checked(name, change(Latest(name))).GetRawText() });
             }
             else

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
 
@@ -6,6 +7,9 @@ namespace Coordination.Workers;
 internal static class CallArguments
 {
     private const int HashLength = 32;
+
+    /// <summary>What Pydantic writes for every secret.</summary>
+    private const string Mask = "\"**********\"";
 
     /// <exception cref="PermanentFailure">The journal would lack a part of the arguments, and the step refuses that.</exception>
     public static void Check(EffectSession session, EffectIntent intent, object? args)
@@ -19,6 +23,53 @@ internal static class CallArguments
                     LossKind.Hidden
                 )
             );
+        }
+
+        // Of an SDK's value, only the JSON arrives. A model's arguments never had another form.
+        if (
+            args is JsonElement json
+            && FunctionInvokingChatClient.CurrentContext is null
+            && intent.Tool.Scope.FirstOrDefault(path => HidesItsValue(path.Split('.').Aggregate(json, (at, name) => at.At(name))))
+                is { } hidden
+        )
+        {
+            session.WarnOrRefuse(
+                new CheckProblem(
+                    $"Different effects of {intent.Tool.Id} would get one key: the JSON of '{hidden}', which its scope names, is an empty object or a masked secret. "
+                        + "Name a text or a number that identifies the effect.",
+                    LossKind.Hidden
+                )
+            );
+        }
+    }
+
+    /// <summary>The same for the objects that code passes to a model's tool. The function's own serializer writes them.</summary>
+    public static void Check(EffectSession session, AIFunction function, AIFunctionArguments arguments)
+    {
+        foreach (var (name, value) in arguments)
+        {
+            if (
+                ToolArguments.ParameterOf(function, name)?.ParameterType is { } type
+                && type != typeof(object)
+                && type.IsInstanceOfType(value)
+                && !PlainValues.Includes(value, typeof(object), isUntyped: true)
+                && ValueLoss.Try(() =>
+                    JsonSerializer
+                        .SerializeToElement(value, type, function.JsonSerializerOptions)
+                        .Deserialize(type, function.JsonSerializerOptions)
+                )
+                    is { } copy
+                && ValueLoss.Try(() => HiddenState.Difference(value, copy)) is not null
+            )
+            {
+                session.WarnOrRefuse(
+                    new CheckProblem(
+                        $"Different calls of the tool {function.Name} would count as equal: JSON does not record its argument '{name}'. "
+                            + "Add a converter for it to the function's JsonSerializerOptions.",
+                        LossKind.Hidden
+                    )
+                );
+            }
         }
     }
 
@@ -52,4 +103,9 @@ internal static class CallArguments
 
         return null;
     }
+
+    /// <summary>JavaScript writes an object whose fields are all private as an empty one.</summary>
+    private static bool HidesItsValue(JsonElement json) =>
+        (json.ValueKind == JsonValueKind.Object && json.GetPropertyCount() == 0)
+        || json.GetRawText().Contains(Mask, StringComparison.Ordinal);
 }

@@ -82,7 +82,15 @@ internal sealed record EffectIntent
     public CancellationToken Cancellation { get; init; }
 
     /// <exception cref="ArgumentException">The arguments lack a member of the scope, or the tool's declaration is not valid.</exception>
-    public static EffectIntent Of(EffectTool tool, object? args, string tenant, Guid runId, string step, DecisionToken? decision = null, bool sortsSets = false)
+    public static EffectIntent Of(
+        EffectTool tool,
+        object? args,
+        string tenant,
+        Guid runId,
+        string step,
+        DecisionToken? decision = null,
+        bool sortsSets = false
+    )
     {
         tool = tool.Checked();
         if (decision is not null && tool.Class == EffectClass.Pure)
@@ -106,7 +114,10 @@ internal sealed record EffectIntent
             Key = canonical.Key,
             ScopeText = string.Join(", ", tool.Scope.Zip(scope, (path, value) => $"{path}={value[0]}").Concat(named)),
             Guard = canonical.Guard,
-            Forms = forms.Length > 1 ? [canonical, IdentityIn(^1)] : Unsorted() is { } unsorted ? [canonical, unsorted] : [],
+            Forms =
+                forms.Length > 1 ? [canonical, IdentityIn(^1)]
+                : Unsorted() is { } unsorted ? [canonical, unsorted]
+                : [],
             Decision = decision,
             IsKept = tool.Class != EffectClass.Pure,
             IsAnnounced = tool.Class != EffectClass.Pure,
@@ -114,7 +125,10 @@ internal sealed record EffectIntent
 
         // A decision, or a reservation under older defaults, has a set in the order of its items.
         EffectIdentity? Unsorted() =>
-            sortsSets && !JsonElement.DeepEquals(given, json) && Of(tool, args, tenant, runId, step) is var other && other.ArgsHash != canonical.ArgsHash
+            sortsSets
+            && !JsonElement.DeepEquals(given, json)
+            && Of(tool, args, tenant, runId, step) is var other
+            && other.ArgsHash != canonical.ArgsHash
                 ? new(other.Key, other.Args, other.ArgsHash, other.Guard)
                 : null;
 

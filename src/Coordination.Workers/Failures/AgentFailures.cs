@@ -4,15 +4,24 @@ using System.Text.Json.Nodes;
 
 namespace Coordination.Workers;
 
+#pragma warning disable RS0027 // The longer constructors have no optional parameters, so every call has one match.
+
 /// <summary>
 /// An agent throws this when no retry can make the step succeed (bad input, not found, forbidden, a business rule). The run receives the detail, cut
-/// to 500 characters and without control characters.
+/// to 500 characters and without control characters. Derive from it to tell your own failures apart.
 /// </summary>
 /// <param name="detail">For a person to read; no secrets.</param>
 /// <param name="reasonCode">One of the contracts' reason codes; null: <c>NON_RETRYABLE</c>.</param>
+/// <param name="innerException">The cause, if there is one.</param>
 [SuppressMessage("Naming", "CA1710", Justification = "Reads as what it is in an agent: throw new PermanentFailure(...).")]
-public sealed class PermanentFailure(string detail, string? reasonCode = null) : Exception(detail)
+public class PermanentFailure(string detail, string? reasonCode, Exception? innerException) : Exception(detail, innerException)
 {
+    /// <summary>Creates a failure without an inner exception.</summary>
+    /// <param name="detail">For a person to read; no secrets.</param>
+    /// <param name="reasonCode">One of the contracts' reason codes; null: <c>NON_RETRYABLE</c>.</param>
+    public PermanentFailure(string detail, string? reasonCode = null)
+        : this(detail, reasonCode, innerException: null) { }
+
     /// <summary>One of the contracts' reason codes, or null.</summary>
     public string? ReasonCode { get; } = reasonCode;
 
@@ -23,9 +32,16 @@ public sealed class PermanentFailure(string detail, string? reasonCode = null) :
 /// <summary>An agent throws this when a retry may succeed; the step's retry policy decides when. The detail is sent as for <see cref="PermanentFailure"/>.</summary>
 /// <param name="detail">For a person to read; no secrets.</param>
 /// <param name="reasonCode">One of the contracts' reason codes; null: <c>DEGRADED</c>.</param>
+/// <param name="innerException">The cause, if there is one.</param>
 [SuppressMessage("Naming", "CA1710", Justification = "Reads as what it is in an agent: throw new TransientFailure(...).")]
-public sealed class TransientFailure(string detail, string? reasonCode = null) : Exception(detail)
+public class TransientFailure(string detail, string? reasonCode, Exception? innerException) : Exception(detail, innerException)
 {
+    /// <summary>Creates a failure without an inner exception.</summary>
+    /// <param name="detail">For a person to read; no secrets.</param>
+    /// <param name="reasonCode">One of the contracts' reason codes; null: <c>DEGRADED</c>.</param>
+    public TransientFailure(string detail, string? reasonCode = null)
+        : this(detail, reasonCode, innerException: null) { }
+
     /// <summary>One of the contracts' reason codes, or null.</summary>
     public string? ReasonCode { get; } = reasonCode;
 

@@ -1,5 +1,3 @@
-using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 
 namespace Coordination.Workers;
@@ -10,9 +8,6 @@ namespace Coordination.Workers;
 internal sealed record RecordedError(JsonElement? Thrown, bool IsUnexplained)
 {
     private const int MaxBytes = 32 * 1024;
-    private const int MaxMessage = 2_000;
-    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
-    private static readonly string[] SecretNames = ["header", "cookie", "auth", "token", "secret", "password", "apikey"];
 
     public static RecordedError? Read(byte[]? json) =>
         json is null ? null : JsonSerializer.Deserialize<RecordedError>(json, JsonSerializerOptions.Web);
@@ -22,71 +17,20 @@ internal sealed record RecordedError(JsonElement? Thrown, bool IsUnexplained)
             ? json
             : (this with { Thrown = null }).Write();
 
-    /// <summary>Describes a .NET exception by its class, its message, and those of its automatic properties that have simple values.</summary>
-    public static JsonElement Describe(Exception error)
-    {
-        var data = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
-        foreach (var (name, field) in PropertiesOf(error.GetType()))
-        {
-            data.TryAdd(name, JsonSerializer.SerializeToElement(field.GetValue(error), field.FieldType));
-        }
+    /// <summary>Describes a .NET exception as a <see cref="DotNetException"/>.</summary>
+    public static JsonElement Describe(Exception error) =>
+        JsonSerializer.SerializeToElement(DotNetException.Of(error, room: MaxBytes - 1024), JsonSerializerOptions.Web);
 
-        var type = error.GetType();
-        var described = new DotNetException(
-            $"{type.FullName}, {type.Assembly.GetName().Name}",
-            Text.Bounded(error.Message, MaxMessage),
-            data
-        );
-        return JsonSerializer.SerializeToElement(described, JsonSerializerOptions.Web);
-    }
-
-    /// <summary>Returns a copy of a .NET exception, without running its constructor; null if this program lacks its class, or the class has changed.</summary>
+    /// <summary>Returns a copy of a .NET exception; null if this program lacks its class, or the class has changed.</summary>
     public Exception? Restore()
     {
         try
         {
-            if (
-                Thrown?.Deserialize<DotNetException>(JsonSerializerOptions.Web) is not { DotNetType: { } name } described
-                || Type.GetType(name, throwOnError: false) is not { IsAbstract: false } type
-                || !type.IsAssignableTo(typeof(Exception))
-            )
-            {
-                return null;
-            }
-
-            var error = (Exception)RuntimeHelpers.GetUninitializedObject(type);
-            typeof(Exception).GetField("_message", Private)?.SetValue(error, described.Message);
-            foreach (var (property, field) in PropertiesOf(type).Where(one => described.Data.ContainsKey(one.Name)))
-            {
-                field.SetValue(error, described.Data[property].Deserialize(field.FieldType));
-            }
-
-            return error;
+            return Thrown?.Deserialize<DotNetException>(JsonSerializerOptions.Web)?.Restore();
         }
-        catch (Exception unreadable) when (unreadable is JsonException or IOException or ArgumentException)
+        catch (JsonException)
         {
             return null;
         }
     }
-
-    /// <summary>Objects are left out, because those of a client may hold its credentials.</summary>
-    private static IEnumerable<(string Name, FieldInfo Field)> PropertiesOf(Type type) =>
-        from property in type.GetProperties()
-        let backing = property.DeclaringType!.GetField($"<{property.Name}>k__BackingField", Private)
-        where backing is not null && IsSimple(Nullable.GetUnderlyingType(backing.FieldType) ?? backing.FieldType)
-        where !MayBeSecret(property)
-        select (property.Name, backing);
-
-    private static bool MayBeSecret(PropertyInfo property) =>
-        !property.PropertyType.IsValueType && SecretNames.Any(name => property.Name.Contains(name, StringComparison.OrdinalIgnoreCase));
-
-    private static bool IsSimple(Type type) =>
-        Type.GetTypeCode(type) is not (TypeCode.Object or TypeCode.DBNull or TypeCode.Double or TypeCode.Single)
-        || type == typeof(Guid)
-        || type == typeof(DateTimeOffset)
-        || type == typeof(DateOnly)
-        || type == typeof(TimeSpan)
-        || type == typeof(string[]);
-
-    private sealed record DotNetException(string? DotNetType, string Message, Dictionary<string, JsonElement> Data);
 }

@@ -82,10 +82,16 @@ internal sealed record Nondeterminism(string Subject, string Description, params
         (string, string)[] keep = expected.Kind is RequestKind.Model or RequestKind.Read
             ? [(KeepAnswers, "changed prompts and reads get their recorded results")]
             : [];
+        // A new read cannot just be made: it may return another value than the one on which the recorded requests were built.
+        var cause =
+            (actual?.Kind == RequestKind.Read || expected.Kind == RequestKind.Read)
+            && (actual?.Kind, actual?.Name) != (expected.Kind, expected.Name)
+                ? " If a cache decides whether the agent makes a read, move the cache into the read's function, so that the journal has the value."
+                : "";
         return new(
             Digest.Of(string.Join(',', required.Select(request => $"{request.Number}"))),
             $"Request {expected.Number} was {Describe(expected)}, and the agent now {now}. "
-                + $"It has not requested again: {string.Join(", ", required.Take(MaxListed).Select(Describe))}{more}.",
+                + $"It has not requested again: {string.Join(", ", required.Take(MaxListed).Select(Describe))}{more}.{cause}",
             [
                 .. keep,
                 (

@@ -14,6 +14,13 @@ internal static class ChatJson
         TypeInfoResolver = AIJsonUtilities.DefaultOptions.TypeInfoResolver!.WithAddedModifier(type =>
             type.PolymorphismOptions?.UnknownDerivedTypeHandling = JsonUnknownDerivedTypeHandling.FallBackToNearestAncestor
         ),
+        Converters = { ApplicationConverters.Instance },
+    };
+
+    /// <summary>For the schema of a typed answer, which is read with the application's converters.</summary>
+    public static readonly JsonSerializerOptions Schemas = new(AIJsonUtilities.DefaultOptions)
+    {
+        Converters = { ApplicationConverters.Instance },
     };
 
     /// <summary>For JSON inside a prompt's text.</summary>

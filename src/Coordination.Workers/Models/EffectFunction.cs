@@ -199,6 +199,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
 
     private EffectIntent FirstIntent(AIFunctionArguments arguments)
     {
+        CallArguments.Check(session, InnerFunction, arguments);
         var isRead = tool.Class == EffectClass.Pure;
         var intent = session.Intent(tool, ToolArguments.Of(InnerFunction, arguments), isRead ? null : decision);
         return isRead || UndeclaredRepetition is not null ? session.KeyedByArguments(intent, UndeclaredRepetition ?? 0) : intent;

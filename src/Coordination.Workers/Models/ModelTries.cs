@@ -225,7 +225,11 @@ internal sealed class ModelTries(
         session.Policy.Calling(intent.Key);
         var answer = await session.RequestAsync(
             intent,
-            async (_, token) => RecordedResponse.Write((fresh = await ObtainAsync(key, route, sent.Value, token)).Response),
+            async (_, token) =>
+                RecordedResponse.Write(
+                    (fresh = await ObtainAsync(key, route, sent.Value, token)).Response,
+                    session.Defaults.KeepsScalarsOfResponses
+                ),
             probe: null,
             new CallNotes<JsonElement>((_, record) => WithUsage(record, fresh!, route))
         );

@@ -12,12 +12,20 @@ namespace Coordination.Workers;
 internal static class RecordedResponse
 {
     private const string Items = "coordination:providerItems";
+    private const string Scalars = "coordination:scalars";
 
     private static readonly JsonSerializerOptions AsStored = new() { Encoder = AgentJson.Options.Encoder };
 
-    public static JsonElement Write(ChatResponse response)
+    /// <param name="response">The answer.</param>
+    /// <param name="keepsTypes">See <see cref="ReleaseDefaults.KeepsScalarsOfResponses"/>.</param>
+    public static JsonElement Write(ChatResponse response, bool keepsTypes)
     {
         var answer = JsonSerializer.SerializeToNode(response, ChatJson.Options)!.AsObject();
+        if (keepsTypes && ScalarsOf(response) is { Count: > 0 } scalars)
+        {
+            answer[Scalars] = JsonSerializer.SerializeToNode(scalars);
+        }
+
         JsonArray items = [.. ContentsOf(response).Select(content => ProviderItems.Write(content.RawRepresentation))];
         if (items.Any(item => item is not null))
         {
@@ -56,19 +64,31 @@ internal static class RecordedResponse
             message.RawRepresentation = original.RawRepresentation;
         }
 
-        Unwrap(response.AdditionalProperties);
-        foreach (var message in response.Messages)
+        var properties = PropertiesOf(response);
+        properties.ForEach(Unwrap);
+        foreach (var scalar in answer.TryGetProperty(Scalars, out var typed) ? typed.Deserialize<List<Scalar>>()! : [])
         {
-            Unwrap(message.AdditionalProperties);
-        }
-
-        foreach (var content in ContentsOf(response))
-        {
-            Unwrap(content.AdditionalProperties);
+            properties.ElementAtOrDefault(scalar.Owner)?[scalar.Name] = scalar.Value.Restore();
         }
 
         return response;
     }
+
+    private static List<AdditionalPropertiesDictionary?> PropertiesOf(ChatResponse response) =>
+        [
+            response.AdditionalProperties,
+            .. response.Messages.Select(message => message.AdditionalProperties),
+            .. ContentsOf(response).Select(content => content.AdditionalProperties),
+        ];
+
+    private static List<Scalar> ScalarsOf(ChatResponse response) =>
+        [
+            .. from owner in PropertiesOf(response).Index()
+            from property in owner.Item ?? []
+            let value = property.Value is string or bool ? null : TypedScalar.Of(property.Value)
+            where value is not null
+            select new Scalar(owner.Index, property.Key, value),
+        ];
 
     private static IEnumerable<AIContent> ContentsOf(ChatResponse response) => response.Messages.SelectMany(message => message.Contents);
 
@@ -85,4 +105,7 @@ internal static class RecordedResponse
             };
         }
     }
+
+    /// <summary>An additional property whose type JSON does not tell. Its owner is a position in <see cref="PropertiesOf"/>.</summary>
+    private sealed record Scalar(int Owner, string Name, TypedScalar Value);
 }

@@ -48,7 +48,7 @@ internal static class StructuredOutput<T>
 
     private static (ChatResponseFormatJson, bool) Build()
     {
-        var plain = ChatResponseFormat.ForJsonSchema<T>();
+        var plain = ChatResponseFormat.ForJsonSchema<T>(ChatJson.Schemas);
         var schema = plain.Schema!.Value;
         var isObject =
             schema.ValueKind == JsonValueKind.Object && schema.TryGetProperty("type", out var type) && type.ToString() == "object";

@@ -30,7 +30,11 @@ public sealed class A_set_in_a_request
         {
             await context.Read("stock", items, _ => Note("read"));
             await OrderAsync(context, items);
-            await context.CallAsync("child", Plan.Named("plan").Step("echo", "echo", new { items }).Build(), TestContext.Current.CancellationToken);
+            await context.CallAsync(
+                "child",
+                Plan.Named("plan").Step("echo", "echo", new { items }).Build(),
+                TestContext.Current.CancellationToken
+            );
         }
     }
 
@@ -88,7 +92,8 @@ public sealed class A_set_in_a_request
     /// <summary>The comparer stands for the seed of a process, which decides the order of the items.</summary>
     private static ImmutableHashSet<string> InProcess(int seed) => ImmutableHashSet.Create(new Seeded(seed), Names);
 
-    private Task<string> OrderAsync(AgentContext context, IEnumerable<string> items) => context.Effect(Order, new { items }, (key, _) => Note(key));
+    private Task<string> OrderAsync(AgentContext context, IEnumerable<string> items) =>
+        context.Effect(Order, new { items }, (key, _) => Note(key));
 
     private Task<string> Note(string key)
     {

@@ -75,6 +75,18 @@ public sealed class A_value_with_state_that_JSON_does_not_show
         error?.ShouldBeOfType<PermanentFailure>().Message.ShouldContain("/item");
     }
 
+    [Theory, InlineData("{}"), InlineData("\"**********\"")]
+    public async Task Is_refused_as_the_scope_that_an_SDK_sends(string item)
+    {
+        var args = JsonElement.Parse($$"""{ "item": {{item}} }""");
+
+        var refusal = await Should.ThrowAsync<PermanentFailure>(() =>
+            new TestAgentContext().Effect(Pay, args, (_, _) => Task.CompletedTask)
+        );
+
+        refusal.Message.ShouldContain("'item'");
+    }
+
     [Theory, MemberData(nameof(WholeNames))]
     public async Task Is_accepted_if_the_copy_has_all_its_data(string name)
     {
@@ -101,7 +113,9 @@ public sealed class A_value_with_state_that_JSON_does_not_show
             var (context, fellBack) = (new TestAgentContext(), false);
             await Record.ExceptionAsync(() => attempt(context));
 
-            await Record.ExceptionAsync(() => context.Effect("fallback", EffectClass.Keyed, null, (_, _) => Task.FromResult(fellBack = true)));
+            await Record.ExceptionAsync(() =>
+                context.Effect("fallback", EffectClass.Keyed, null, (_, _) => Task.FromResult(fellBack = true))
+            );
 
             fellBack.ShouldBeFalse();
         }
@@ -132,7 +146,10 @@ public sealed class A_value_with_state_that_JSON_does_not_show
         );
 
     private static ChatMessage Message(string text) =>
-        new(ChatRole.Assistant, [new TextContent(text) { RawRepresentation = new Version(1, 0) }, new DataContent(new byte[] { 1 }, "image/png")]);
+        new(
+            ChatRole.Assistant,
+            [new TextContent(text) { RawRepresentation = new Version(1, 0) }, new DataContent(new byte[] { 1 }, "image/png")]
+        );
 
     private static Tagged Tags(string first) => new(ImmutableHashSet.Create([first, .. Enumerable.Range(0, 20).Select(one => $"{one}")]));
 
@@ -208,7 +225,13 @@ public sealed class A_value_with_state_that_JSON_does_not_show
 
         public static Cart Used(int price)
         {
-            var cart = new Cart { Prices = [price], Logger = NullLogger.Instance, Clock = () => 1, Password = "secret" };
+            var cart = new Cart
+            {
+                Prices = [price],
+                Logger = NullLogger.Instance,
+                Clock = () => 1,
+                Password = "secret",
+            };
             _ = cart.Total;
             return cart;
         }
