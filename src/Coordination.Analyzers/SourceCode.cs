@@ -42,6 +42,20 @@ internal sealed class SourceCode(Compilation compilation, CancellationToken canc
             .Select(OperationOf)
             .OfType<IFieldReferenceOperation>();
 
+    /// <summary>The local functions and lambdas whose parameter list names the type.</summary>
+    public IEnumerable<(IMethodSymbol Method, IOperation? Body)> NestedFunctionsWith(string type) =>
+        TokensOf([type])
+            .SelectMany(token => token.Parent!.Ancestors().Skip(2).Take(1))
+            .Select(OperationOf)
+            .SelectMany<IOperation?, (IMethodSymbol, IOperation?)>(function =>
+                function switch
+                {
+                    ILocalFunctionOperation local => [(local.Symbol, local.Body)],
+                    IAnonymousFunctionOperation lambda => [(lambda.Symbol, lambda.Body)],
+                    _ => [],
+                }
+            );
+
     /// <summary>Null if the method has no body in this compilation.</summary>
     public IOperation? BodyOf(IMethodSymbol? method) =>
         SyntaxOf(method?.OriginalDefinition.PartialImplementationPart ?? method)

@@ -16,6 +16,9 @@ internal static class TracedRules
             .Where(Symbols.HasContext)
             .OrderByDescending(StepBody.IsStep)
             .Select(method => (Method: method, Body: source.BodyOf(method)))
+            .Concat(
+                source.NestedFunctionsWith("AgentContext").Where(function => function.Method.Parameters.Any(one => one.Type.IsContext()))
+            )
             .Concat(methods.Exists(TakesAgentAsDelegate) ? LambdasWithContext(source) : []);
         foreach (var (method, body) in entries)
         {
@@ -51,7 +54,7 @@ internal static class TracedRules
     private static bool TakesAgentAsDelegate(IMethodSymbol method) =>
         method.Parameters.Any(parameter => (parameter.Type as INamedTypeSymbol)?.DelegateInvokeMethod?.HasContext() == true);
 
-    /// <summary>The lambdas that an adapter of the program may run as agents.</summary>
+    /// <summary>The lambdas that an adapter of the program may run as agents. They need not name the type of their parameter.</summary>
     private static IEnumerable<(IMethodSymbol Method, IOperation? Body)> LambdasWithContext(SourceCode source) =>
         source
             .CallsOf(

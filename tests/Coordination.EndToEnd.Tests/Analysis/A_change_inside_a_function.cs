@@ -70,6 +70,14 @@ public sealed class A_change_inside_a_function
     )]
     [InlineData(
         "_ = 0;",
+        """static Delegate Make() { return Run; async Task<int> Run(AgentContext c) { var fee = 0; await c.Read("r", null, async _ => fee = 30); return fee; } }"""
+    )]
+    [InlineData(
+        "_ = 0;",
+        """static Delegate Make() => async (AgentContext c) => { var fee = 0; await c.Read("r", null, async _ => fee = 30); return fee; };"""
+    )]
+    [InlineData(
+        "_ = 0;",
         """static async Task<int> InALibrary(AgentContext c) { var fee = 0; await c.Read("r", null, async _ => fee = 30); return fee; }"""
     )]
     public Task Is_reported_if_the_agent_or_a_later_function_uses_it(string code, string members = "") =>

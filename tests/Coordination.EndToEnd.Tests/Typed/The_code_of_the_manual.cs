@@ -34,43 +34,31 @@ public sealed class The_code_of_the_manual
         "Xunit",
     ];
 
+    private static List<string> Fragments =>
+        [
+            .. ManualBlock
+                .All.Where(block => block is { Mark: "csharp", IsProgram: false, IsGlobalUsings: false })
+                .SelectMany(block => block.Text.Split("\n\n"))
+                .Select(Bare),
+        ];
+
     [Fact]
     public async Task Breaks_no_rule_of_the_analyzer_and_uses_no_hidden_name()
     {
-        var fragments = ManualBlock
-            .All.Where(block => block is { Mark: "csharp", IsProgram: false, IsGlobalUsings: false })
-            .SelectMany(block => block.Text.Split("\n\n"))
-            .Select(Bare)
-            .ToList();
-        var (analyzed, reported, hidden) = (0, new List<Diagnostic>(), new List<string>());
-
-        foreach (var project in Directory.GetDirectories(Path.Combine(ManualBlock.Root, "tests")))
-        {
-            var files = Sources(project);
-            var places = files
-                .Where(file => Examined.Any(name => file.Value.Contains(name, StringComparison.Ordinal)))
-                .SelectMany(file => Find(fragments, file.Value).Select(span => (File: file.Key, Span: span)))
-                .ToLookup(place => place.File, place => place.Span);
-            if (places.Count == 0)
-                continue;
-
-            var analysis = Compile(project, files).WithAnalyzers([new AgentAnalyzer()], AnalyzedAgent.OptionsWith("0.7"));
-            foreach (var spans in places)
-            {
-                var model = analysis.Compilation.GetSemanticModel(
-                    analysis.Compilation.SyntaxTrees.Single(tree => tree.FilePath == spans.Key)
-                );
-                var all = TextSpan.FromBounds(spans.Min(span => span.Start), spans.Max(span => span.End));
-                var found = await analysis.GetAnalyzerSemanticDiagnosticsAsync(model, all, CancellationToken.None);
-                reported.AddRange(found.Where(one => spans.Any(one.Location.SourceSpan.OverlapsWith)));
-                hidden.AddRange(spans.SelectMany(span => HiddenNames(model, span)));
-                analyzed += spans.Count();
-            }
-        }
+        var (analyzed, reported, hidden) = await AnalyzeAsync(Fragments, "0.7");
 
         reported.ShouldBeEmpty();
         hidden.ShouldBeEmpty();
-        analyzed.ShouldBeGreaterThan(fragments.Count / 2);
+        analyzed.ShouldBeGreaterThan(Fragments.Count / 2);
+    }
+
+    /// <summary>Shows that the analysis reaches the fragments.</summary>
+    [Fact]
+    public async Task Polls_in_a_way_that_older_defaults_forbid()
+    {
+        var polls = Fragments.FindAll(fragment => fragment.Contains("HasShippedAsync", StringComparison.Ordinal));
+
+        (await AnalyzeAsync(polls, "0.6")).Reported.ShouldContain(one => one.Id == "COORD017");
     }
 
     [Fact]
@@ -88,6 +76,40 @@ public sealed class The_code_of_the_manual
             (await sample.WithAnalyzers([new AgentAnalyzer()]).GetAnalyzerDiagnosticsAsync(CancellationToken.None)).ShouldBeEmpty();
         models.ShouldNotBeEmpty();
         models.SelectMany(model => HiddenNames(model, model.SyntaxTree.GetRoot().Span)).ShouldBeEmpty();
+    }
+
+    private static async Task<(int Analyzed, List<Diagnostic> Reported, List<string> Hidden)> AnalyzeAsync(
+        List<string> fragments,
+        string defaults
+    )
+    {
+        var (analyzed, reported, hidden) = (0, new List<Diagnostic>(), new List<string>());
+
+        foreach (var project in Directory.GetDirectories(Path.Combine(ManualBlock.Root, "tests")))
+        {
+            var files = Sources(project);
+            var places = files
+                .Where(file => Examined.Any(name => file.Value.Contains(name, StringComparison.Ordinal)))
+                .SelectMany(file => Find(fragments, file.Value).Select(span => (File: file.Key, Span: span)))
+                .ToLookup(place => place.File, place => place.Span);
+            if (places.Count == 0)
+                continue;
+
+            var analysis = Compile(project, files).WithAnalyzers([new AgentAnalyzer()], AnalyzedAgent.OptionsWith(defaults));
+            foreach (var spans in places)
+            {
+                var model = analysis.Compilation.GetSemanticModel(
+                    analysis.Compilation.SyntaxTrees.Single(tree => tree.FilePath == spans.Key)
+                );
+                var all = TextSpan.FromBounds(spans.Min(span => span.Start), spans.Max(span => span.End));
+                var found = await analysis.GetAnalyzerSemanticDiagnosticsAsync(model, all, CancellationToken.None);
+                reported.AddRange(found.Where(one => spans.Any(one.Location.SourceSpan.OverlapsWith)));
+                hidden.AddRange(spans.SelectMany(span => HiddenNames(model, span)));
+                analyzed += spans.Count();
+            }
+        }
+
+        return (analyzed, reported, hidden);
     }
 
     private static Dictionary<string, string> Sources(string project) =>
