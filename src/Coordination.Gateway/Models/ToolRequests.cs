@@ -53,19 +53,6 @@ internal sealed class ToolRequests : IRequestHandler
         );
     }
 
-    /// <summary>Reports a tool whose function has changed the context that its framework passes from tool to tool.</summary>
-    public static void ReportChangedContext(EffectSession session, string problem)
-    {
-        if (session.Defaults.WatchesToolContexts)
-        {
-            session.Unrecorded.Changed(problem);
-        }
-        else
-        {
-            session.Warn(Text.Bounded(problem, 500));
-        }
-    }
-
     /// <summary>The program has applied its predicate. The engine records the verdict, so a changed predicate affects only later calls.</summary>
     public static ToolApproval? ApprovalOf(JsonElement? approval) =>
         approval is not { } json

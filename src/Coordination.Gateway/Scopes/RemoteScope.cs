@@ -251,7 +251,9 @@ internal sealed class RemoteScope
 
             if (isCall && request.Json.TextOrNull("changed") is { } problem)
             {
-                ToolRequests.ReportChangedContext(request.Context.Session, problem);
+                var session = request.Context.Session;
+                Action<string> report = session.Defaults.WatchesToolContexts ? session.Unrecorded.Changed : session.Warn;
+                report(Text.Bounded(problem, 400));
             }
 
             if (isCall)

@@ -4,7 +4,7 @@ namespace Coordination.Gateway;
 
 /// <summary>
 /// Finds the functions of a request that may have a body in the program. A framework offers its own functions like any other, so they are recognized by their
-/// form. <see cref="OpenToolCalls"/> still notices a function that only has such a form, after it has run.
+/// form. The gateway still notices a function that only has such a form, after it has run.
 /// </summary>
 internal static class OfferedFunctions
 {
@@ -40,11 +40,22 @@ internal static class OfferedFunctions
     {
         var (name, description) = (function.At("name").AsString() ?? "", function.At("description").AsString() ?? "");
         var parameters = function.At("parameters") is { ValueKind: JsonValueKind.Object } given ? given : function.At("input_schema");
-        return Handoffs.IsOffer(name, description, parameters)
+        return IsHandoff(name, description, parameters)
             // An agent as a tool of OpenAI Agents in Python. Its own requests are journaled and judged.
             || parameters.At("title").AsString() == "AgentAsToolInput"
             // The structured output of the AI SDK for Anthropic, and that of Pydantic AI.
             || (name, description) is ("json", "Respond with a JSON object.")
             || name.StartsWith("final_result", StringComparison.Ordinal);
     }
+
+    /// <summary>Whether it has the description of OpenAI Agents, or the usual name and no parameters. A transfer of money has some.</summary>
+    private static bool IsHandoff(string name, string description, JsonElement parameters) =>
+        (
+            description.StartsWith("Handoff to the ", StringComparison.Ordinal)
+            && description.Contains(" agent to handle the request.", StringComparison.Ordinal)
+        )
+        || (
+            (name.StartsWith("transfer_to_", StringComparison.Ordinal) || name.StartsWith("transfer_back_to_", StringComparison.Ordinal))
+            && !parameters.At("properties").AsMembers().Any()
+        );
 }
