@@ -132,7 +132,7 @@ internal sealed partial class EffectSession
         await ledger.ResumeAsync(cancellationToken);
         Failures.Restore(Resumed, Find);
         StartHistory();
-        Suspension.CancelsCode = () => Defaults.CancelsAtSuspension && settings.HasSlot && !IsRemote;
+        Suspension.CancelsCode = () => Defaults.CancelsAtSuspension && settings.HasSlot && !IsRemote && Flow.Current?.Call is null;
         journal.Shown = new ShownValues(journal, Resumed);
         ledger.NoteCleanUpOfEarlierEffects();
     }

@@ -91,6 +91,7 @@ internal sealed class StepExecutor(
         };
         try
         {
+            ResponseWatch.Begin();
             RetryAfterHints.Begin();
             command = await WholeAsync(command, stop);
             if (effects is not null)

@@ -59,8 +59,8 @@ internal sealed record SchedulerSettings
     /// <inheritdoc cref="ReleaseDefaults.OmitsReplayedLogsInDotNet"/>
     public bool OmitsReplayedLogs { get; init; }
 
-    /// <summary>Lets the observers of the process find the calling flow's step.</summary>
-    public UnrecordedWork? Unrecorded { get; init; }
+    /// <summary>The session's record of unrecorded work, which the observers of the process find through the calling flow.</summary>
+    public object? Unrecorded { get; init; }
 
     /// <summary>Returns the recorded arguments of an effect, if the journal has them.</summary>
     public required Func<Request, byte[]?> ArgumentsOf { get; init; }

@@ -16,7 +16,6 @@ internal sealed class RetryAfterHints
     /// <summary>Starts tracking for the current attempt.</summary>
     public static void Begin()
     {
-        ResponseWatch.Begin();
         Ambient.Value = new RetryAfterHints();
     }
 

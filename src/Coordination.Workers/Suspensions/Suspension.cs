@@ -32,7 +32,7 @@ internal sealed class Suspension(TimeProvider time)
     /// <summary>Is called when the first signal has been raised.</summary>
     public Action? Raised { get; set; }
 
-    /// <summary>Returns whether the agent's code gets a wait as a cancellation, instead of the signal itself.</summary>
+    /// <summary>Returns whether the calling code gets a wait as a cancellation, instead of the signal itself.</summary>
     public Func<bool>? CancelsCode { get; set; }
 
     /// <inheritdoc cref="CancelsCode"/>
@@ -133,7 +133,6 @@ internal sealed class Suspension(TimeProvider time)
             signal is SuspendSignal or InputRequiredException or EffectFailure { Retryable: true }
             && IsRaised
             && IsCancellation
-            && Flow.Current?.Call is null
         )
         {
             throw new OperationCanceledException($"{signal.Message} This is no failure: the step resumes later.", signal);

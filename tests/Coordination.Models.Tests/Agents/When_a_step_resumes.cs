@@ -150,7 +150,7 @@ public sealed class When_a_step_resumes
     public async Task A_backoff_that_the_agent_did_not_wait_for_is_replayed_unless_it_lets_it_pass(bool rethrows, string paidAt)
     {
         var (calls, paid) = (0, new List<string>());
-        await using var embedded = await Embedded.StartAsync();
+        await using var embedded = await Embedded.StartAsync(defaults: "0.6");
         var run = await embedded.SubmitAsync(async context =>
         {
             Task PayAsync(string bank) =>

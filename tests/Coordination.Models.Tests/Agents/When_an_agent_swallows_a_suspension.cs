@@ -282,7 +282,7 @@ public sealed class When_an_agent_swallows_a_suspension
     {
         static string Busy() => throw new TransientFailure("Busy.") { RetryAfter = TimeSpan.FromHours(1) };
         await using var provider = Shop.Provider(Reply.Of(new ToolCallItem("note"), new ToolCallItem("refund", """{"cents":5}""")));
-        var context = new TestAgentContext();
+        var context = new TestAgentContext { Defaults = "0.6" };
         var note = isNested
             ? context.UnrecordedTool(() => context.Effect("note", EffectClass.Idempotent, null, (_, _) => Task.FromResult(Busy())), "note")
             : Shop.Tool(context, "note", EffectClass.Idempotent, Busy);
@@ -295,6 +295,18 @@ public sealed class When_an_agent_swallows_a_suspension
         provider.Requests.Count.ShouldBe(1);
         await shop.PayAsync(context, 7);
         shop.Refunds.ShouldBe([7]);
+    }
+
+    [Fact]
+    public async Task A_backoff_that_function_invocation_catches_suspends_the_step_under_the_new_defaults()
+    {
+        await using var provider = Shop.Provider(Reply.Of(new ToolCallItem("note"), new ToolCallItem("refund", """{"cents":5}""")));
+        var context = new TestAgentContext();
+        var note = Shop.Tool(context, "note", EffectClass.Idempotent, string () => throw new TransientFailure("Busy.") { RetryAfter = TimeSpan.FromHours(1) });
+
+        await Should.ThrowAsync<SuspendSignal>(Shop.TalkAsync(context, provider.Client(WireFormat.OpenAIChat), [note, shop.RefundTool(context)]));
+
+        (provider.Requests.Count, shop.Refunds.Count).ShouldBe((1, 0));
     }
 
     [Theory, InlineData("0.5"), InlineData(TestDefaults.Newest)]

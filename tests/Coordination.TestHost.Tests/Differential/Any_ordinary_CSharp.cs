@@ -15,7 +15,7 @@ namespace Coordination.TestHost.Tests.Differential;
 [Trait("kind", "counterexample"), Trait("tier", "ci")]
 public sealed partial class Any_ordinary_CSharp(ITestOutputHelper output)
 {
-    private const int Batch = 50;
+    private const int Batch = 100;
 
     private static readonly int Programs = TestSize.Of(ordinary: 100, full: 2_000);
 
@@ -106,7 +106,7 @@ public sealed partial class Any_ordinary_CSharp(ITestOutputHelper output)
                     .Services.AddSingleton(compiled)
                     .AddSingleton(worlds)
                     .AddScoped(_ => WorldOfStep.Value!.Open())
-                    .AddAgent<Generated>(Generated.Contract),
+                    .AddAgent<Generated>(Generated.Contract, agent => agent.Concurrency = Batch),
             // A replay that only checks would repeat the unrecorded saves.
             new()
             {

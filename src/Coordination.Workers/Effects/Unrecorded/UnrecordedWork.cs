@@ -13,7 +13,7 @@ internal sealed class UnrecordedWork(EffectSession session)
     /// <summary>That of the step whose code, or whose function, the caller is; null in the library's own code, and where the agent has exempted its work.</summary>
     public static UnrecordedWork? OfCaller =>
         Flow.Current is { Call: null, Scope.Step: var step } && !Exempt.Value && !step.Root.Drained.IsCompleted
-            ? step.Settings.Unrecorded
+            ? step.Settings.Unrecorded as UnrecordedWork
             : null;
 
     public TrackedEntities Entities => LazyInitializer.EnsureInitialized(ref field, () => new TrackedEntities(this));
