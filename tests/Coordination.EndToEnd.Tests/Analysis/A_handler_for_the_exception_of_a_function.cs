@@ -17,6 +17,10 @@ public sealed class A_handler_for_the_exception_of_a_function
     [InlineData(
         """try { await context.Effect("e", Keyed, null, (_, _) => throw new PermanentFailure("No.")); } catch (PermanentFailure) { }"""
     )]
+    [InlineData(
+        """try { await context.Effect("e", Keyed, null, (_, _) => bank.Pay()); } catch (Declined) { }""",
+        """class Declined() : PermanentFailure("No.");"""
+    )]
     [InlineData("""try { await context.Transaction<Ledger>("t", null, async (l, _) => l.Add(order)); } catch (DbUpdateException) { }""")]
     [InlineData("""try { await context.Effect("e", Keyed, null, (_, _) => bank.Pay()); } catch (InvalidOperationException) { }""")]
     [InlineData("""try { await context.Read("r", null, _ => http.GetStringAsync("/")); } catch (TaskCanceledException) { }""")]
