@@ -4,46 +4,48 @@ using System.Text.Json.Nodes;
 
 namespace Coordination.Workers;
 
-#pragma warning disable RS0027 // The longer constructors have no optional parameters, so every call has one match.
+#pragma warning disable RS0027 // The constructors differ in their second parameter.
 
 /// <summary>
 /// An agent throws this when no retry can make the step succeed (bad input, not found, forbidden, a business rule). The run receives the detail, cut
 /// to 500 characters and without control characters. Derive from it to tell your own failures apart.
 /// </summary>
-/// <param name="detail">For a person to read; no secrets.</param>
-/// <param name="reasonCode">One of the contracts' reason codes; null: <c>NON_RETRYABLE</c>.</param>
-/// <param name="innerException">The cause, if there is one.</param>
 [SuppressMessage("Naming", "CA1710", Justification = "Reads as what it is in an agent: throw new PermanentFailure(...).")]
-public class PermanentFailure(string detail, string? reasonCode, Exception? innerException) : Exception(detail, innerException)
+public class PermanentFailure : Exception
 {
-    /// <summary>Creates a failure without an inner exception.</summary>
+    /// <summary>Creates a failure.</summary>
     /// <param name="detail">For a person to read; no secrets.</param>
     /// <param name="reasonCode">One of the contracts' reason codes; null: <c>NON_RETRYABLE</c>.</param>
     public PermanentFailure(string detail, string? reasonCode = null)
-        : this(detail, reasonCode, innerException: null) { }
+        : base(detail) => ReasonCode = reasonCode;
+
+    /// <summary>Creates a failure with its cause.</summary>
+    protected PermanentFailure(string detail, Exception? innerException)
+        : base(detail, innerException) { }
 
     /// <summary>One of the contracts' reason codes, or null.</summary>
-    public string? ReasonCode { get; } = reasonCode;
+    public string? ReasonCode { get; }
 
     /// <summary>The input could not be deserialized, so the agent was not called.</summary>
     internal bool IsUnread { get; init; }
 }
 
 /// <summary>An agent throws this when a retry may succeed; the step's retry policy decides when. The detail is sent as for <see cref="PermanentFailure"/>.</summary>
-/// <param name="detail">For a person to read; no secrets.</param>
-/// <param name="reasonCode">One of the contracts' reason codes; null: <c>DEGRADED</c>.</param>
-/// <param name="innerException">The cause, if there is one.</param>
 [SuppressMessage("Naming", "CA1710", Justification = "Reads as what it is in an agent: throw new TransientFailure(...).")]
-public class TransientFailure(string detail, string? reasonCode, Exception? innerException) : Exception(detail, innerException)
+public class TransientFailure : Exception
 {
-    /// <summary>Creates a failure without an inner exception.</summary>
+    /// <summary>Creates a failure.</summary>
     /// <param name="detail">For a person to read; no secrets.</param>
     /// <param name="reasonCode">One of the contracts' reason codes; null: <c>DEGRADED</c>.</param>
     public TransientFailure(string detail, string? reasonCode = null)
-        : this(detail, reasonCode, innerException: null) { }
+        : base(detail) => ReasonCode = reasonCode;
+
+    /// <summary>Creates a failure with its cause.</summary>
+    protected TransientFailure(string detail, Exception? innerException)
+        : base(detail, innerException) { }
 
     /// <summary>One of the contracts' reason codes, or null.</summary>
-    public string? ReasonCode { get; } = reasonCode;
+    public string? ReasonCode { get; }
 
     /// <summary>The minimum delay that the target requested before the next attempt or, inside an effect, the next call.</summary>
     public TimeSpan? RetryAfter { get; init; }

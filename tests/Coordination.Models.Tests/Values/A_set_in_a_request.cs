@@ -108,7 +108,7 @@ public sealed class A_set_in_a_request
         public int GetHashCode(string obj) => seed * (Array.IndexOf(Names, obj) + 2) * (obj.Length % 2 == 0 ? 1 : 3);
 
         // The check of values takes it for the default comparer.
-        public override bool Equals(object? obj) => obj == EqualityComparer<string>.Default;
+        public override bool Equals(object? obj) => obj is EqualityComparer<string>;
 
         public override int GetHashCode() => 0;
     }

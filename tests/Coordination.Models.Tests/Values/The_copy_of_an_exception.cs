@@ -57,7 +57,7 @@ public sealed class The_copy_of_an_exception
     [Fact]
     public async Task Has_its_inner_exceptions()
     {
-        var argument = new ArgumentOutOfRangeException(nameof(Hit.Rank), 9, "Too high.");
+        var argument = TooHigh(9);
         var several = new AggregateException(
             argument,
             new HttpRequestException("Gone.", new SocketException(111), HttpStatusCode.NotFound)
@@ -67,7 +67,7 @@ public sealed class The_copy_of_an_exception
         {
             var inner = copy.InnerException.ShouldBeOfType<AggregateException>();
             inner.Message.ShouldBe(several.Message);
-            inner.InnerExceptions[0].ShouldBeOfType<ArgumentOutOfRangeException>().ParamName.ShouldBe(nameof(Hit.Rank));
+            inner.InnerExceptions[0].ShouldBeOfType<ArgumentOutOfRangeException>().ParamName.ShouldBe("rank");
             inner.InnerExceptions[1].ShouldBeOfType<HttpRequestException>().StatusCode.ShouldBe(HttpStatusCode.NotFound);
             inner
                 .InnerExceptions[1]
@@ -105,6 +105,8 @@ public sealed class The_copy_of_an_exception
         recorded.ShouldNotContain("hidden");
     }
 
+    private static ArgumentOutOfRangeException TooHigh(int rank) => new(nameof(rank), rank, "Too high.");
+
     /// <summary>Returns what the first execution and a replay catch.</summary>
     private static async Task<Exception[]> CopiesAsync(Exception error)
     {
@@ -119,7 +121,7 @@ public sealed class The_copy_of_an_exception
         }
     }
 
-    private sealed class Declined(string reason, Exception? cause = null) : PermanentFailure("The card was declined.", null, cause)
+    private sealed class Declined(string reason, Exception? cause = null) : PermanentFailure("The card was declined.", cause)
     {
         public string Reason { get; } = reason;
     }
