@@ -129,11 +129,7 @@ internal sealed class Suspension(TimeProvider time)
     /// <summary>Throws a wait at the agent's code as a cancellation, because circuit breakers and retry policies count any other exception as a failure.</summary>
     public void ThrowIfCancellation(Exception signal)
     {
-        if (
-            signal is SuspendSignal or InputRequiredException or EffectFailure { Retryable: true }
-            && IsRaised
-            && IsCancellation
-        )
+        if (signal is SuspendSignal or InputRequiredException or EffectFailure { Retryable: true } && IsRaised && IsCancellation)
         {
             throw new OperationCanceledException($"{signal.Message} This is no failure: the step resumes later.", signal);
         }

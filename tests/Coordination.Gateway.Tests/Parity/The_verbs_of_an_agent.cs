@@ -47,7 +47,10 @@ public sealed class The_verbs_of_an_agent
         new("Model EmbeddingModel Ask", "model", "model") { Exemption = ComparedWithClients },
         new("Tool ReadTool UnrecordedTool ToolLoop", "tool", "tool") { Exemption = ComparedWithFrameworks },
         new("Trust", "trust", "trust") { Exemption = $"{nameof(Containment.A_hijacked_model)} runs it in each language." },
-        new("Unrecorded", "unrecorded", "unrecorded") { Exemption = "It records nothing, and each language tests it on the work that it can see." },
+        new("Unrecorded", "unrecorded", "unrecorded")
+        {
+            Exemption = "It records nothing, and each language tests it on the work that it can see.",
+        },
         new("AskPerson", "", "") { Exemption = "It is the synchronous form of AskPersonAsync." },
         new("Transaction", "", "") { Exemption = "It needs the application's connection in the worker's process." },
     ];

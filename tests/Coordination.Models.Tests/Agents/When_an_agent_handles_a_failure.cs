@@ -1,5 +1,5 @@
-using Coordination.Testing.Providers;
 using Coordination.Testing;
+using Coordination.Testing.Providers;
 using Coordination.Workers;
 
 namespace Coordination.Models.Tests.Agents;

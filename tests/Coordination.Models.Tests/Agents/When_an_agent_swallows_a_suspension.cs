@@ -302,9 +302,16 @@ public sealed class When_an_agent_swallows_a_suspension
     {
         await using var provider = Shop.Provider(Reply.Of(new ToolCallItem("note"), new ToolCallItem("refund", """{"cents":5}""")));
         var context = new TestAgentContext();
-        var note = Shop.Tool(context, "note", EffectClass.Idempotent, string () => throw new TransientFailure("Busy.") { RetryAfter = TimeSpan.FromHours(1) });
+        var note = Shop.Tool(
+            context,
+            "note",
+            EffectClass.Idempotent,
+            string () => throw new TransientFailure("Busy.") { RetryAfter = TimeSpan.FromHours(1) }
+        );
 
-        await Should.ThrowAsync<SuspendSignal>(Shop.TalkAsync(context, provider.Client(WireFormat.OpenAIChat), [note, shop.RefundTool(context)]));
+        await Should.ThrowAsync<SuspendSignal>(
+            Shop.TalkAsync(context, provider.Client(WireFormat.OpenAIChat), [note, shop.RefundTool(context)])
+        );
 
         (provider.Requests.Count, shop.Refunds.Count).ShouldBe((1, 0));
     }
