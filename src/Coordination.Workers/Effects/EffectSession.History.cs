@@ -52,11 +52,9 @@ internal sealed partial class EffectSession : IStepCommands
             NoteTurnMessage();
         }
 
-        if (request.Kind == RequestKind.Effect && EffectScope.Current is null && System.Transactions.Transaction.Current is not null)
+        if (request.Kind == RequestKind.Effect)
         {
-            UnrecordedWork.OfCaller?.Repeated(
-                $"The agent calls {request.Name} inside a TransactionScope, whose rollback the journal would not see. Open and complete the scope inside the function."
-            );
+            UnrecordedWork.CheckTransactionScope(request.Name);
         }
 
         if (request.IsAct || request is { Kind: RequestKind.Question } or { Kind: RequestKind.Sleep, Name: not PendingCall.TimeLimitName })

@@ -99,6 +99,7 @@ internal sealed class Shipper : IAgent<Parcel, Shipped>
     public async Task<Shipped> ExecuteAsync(Parcel parcel, AgentContext context, CancellationToken cancellationToken)
     {
         using var scope = parcel.InScope ? new TransactionScope(TransactionScopeAsyncFlowOption.Enabled) : null;
+        using var harmless = context.Unrecorded();
         return await context.Effect(
             "ship",
             EffectClass.Idempotent,

@@ -1,3 +1,5 @@
+using System.Transactions;
+
 namespace Coordination.Workers;
 
 /// <summary>
@@ -30,6 +32,26 @@ internal sealed class UnrecordedWork(EffectSession session)
         var before = Exempt.Value;
         Exempt.Value = true;
         return () => Exempt.Value = before;
+    }
+
+    /// <summary>Reports an effect that the agent's own code requests inside a transaction, which a crash or a wait would roll back.</summary>
+    public static void CheckTransactionScope(string tool)
+    {
+        try
+        {
+            if (EffectScope.Current is not null || Transaction.Current is null)
+            {
+                return;
+            }
+        }
+        catch (InvalidOperationException)
+        {
+            // The scope is completed, and commits only at its disposal.
+        }
+
+        OfCaller?.Repeated(
+            $"The agent calls {tool} inside a TransactionScope, whose rollback the journal would not see. Open and complete the scope inside the function."
+        );
     }
 
     /// <summary>Notes work that every execution does.</summary>
