@@ -1,4 +1,3 @@
-using Coordination.Contracts;
 using Coordination.Testing;
 using Coordination.Testing.Providers;
 using Coordination.Workers;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Coordination.Contracts;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.AI;
@@ -54,7 +53,7 @@ public sealed class A_wait_in_ordinary_code
         );
 
         (run.Result, string.Join(' ', calls)).ShouldBe(("1", "card wallet"));
-        (run.Run.EndedAt - DateTimeOffset.UtcNow).ShouldNotBeNull().ShouldBeLessThan(2 * Hour);
+        (run.Run.EndedAt - TimeProvider.System.GetUtcNow()).ShouldNotBeNull().ShouldBeLessThan(2 * Hour);
     }
 
     [Fact]

@@ -42,6 +42,8 @@ public sealed partial class Any_ordinary_CSharp(ITestOutputHelper output)
         ["a transaction around a function"] = [Statement.Of(Form.Tracking, 5)],
         ["an instant as a result"] = [Statement.Of(Form.Value)],
         ["an instant as a scope"] = [Statement.Of(Form.Value, 1)],
+        ["an ignored member as a result"] = [Statement.Of(Form.Value, 4)],
+        ["an ignored member as a scope"] = [Statement.Of(Form.Value, 5)],
         ["private state as a scope"] = [Statement.Of(Form.Value, 3)],
     };
 
@@ -50,7 +52,7 @@ public sealed partial class Any_ordinary_CSharp(ITestOutputHelper output)
     [GeneratedRegex("tracked|unsaved change|open transaction|outside the journal", RegexOptions.None, 1_000)]
     private static partial Regex CauseOfTracking { get; }
 
-    [GeneratedRegex("Cents|register a converter", RegexOptions.None, 1_000)]
+    [GeneratedRegex("Cents|JsonIgnore|register a converter", RegexOptions.None, 1_000)]
     private static partial Regex CauseOfValue { get; }
 
     [Fact]

@@ -25,6 +25,8 @@ internal sealed record CompiledProgram(
 
         sealed record Line(string Item, int Count);
 
+        sealed record Product { public int Id { get; init; } [System.Text.Json.Serialization.JsonIgnore] public string? Brand { get; init; } }
+
         readonly struct Cents(int amount) { public override string ToString() => $"{amount} cents"; }
 
         sealed class Release(Func<Task> release) : IAsyncDisposable { public async ValueTask DisposeAsync() => await release(); }

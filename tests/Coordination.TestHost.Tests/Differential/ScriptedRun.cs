@@ -1,5 +1,4 @@
 using Coordination.Client;
-using Coordination.Contracts;
 using Coordination.Persistence;
 using Coordination.TestHost.Tests.Hosting;
 using Coordination.Testing;

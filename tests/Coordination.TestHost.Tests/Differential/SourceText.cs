@@ -73,11 +73,12 @@ internal sealed class SourceText
 
     private string Value(string id, int n)
     {
-        // The first two types end their program, so they are rare.
+        // The first three types can end their program, so they are rare.
         var (one, other) = Pick(
-            n % 100 < 4 ? n % 100 / 2 : 2 + (n / 2 % 8),
+            n % 100 < 6 ? n % 100 / 2 : 3 + (n / 2 % 8),
             ("NodaTime.Instant.FromUtc(2027, 1, 4, 9, 30)", "NodaTime.Instant.FromUtc(2027, 2, 4, 9, 30)"),
             ("new Cents(5)", "new Cents(7)"),
+            ("new Product { Brand = \"A\" }", "new Product { Brand = \"B\" }"),
             ("new DateOnly(2027, 1, 4)", "new DateOnly(2027, 2, 4)"),
             ("12.50m", "13.50m"),
             ("new Line(\"tea\", 2)", "new Line(\"tea\", 3)"),

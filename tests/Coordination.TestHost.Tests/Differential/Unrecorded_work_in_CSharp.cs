@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Transactions;
-using Coordination.Contracts;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.AspNetCore.Builder;
