@@ -30,7 +30,8 @@ public sealed class AgentAnalyzer : DiagnosticAnalyzer
             Rules.AsyncVoid,
             Rules.ChangingValue,
             Rules.EqualRead,
-            Rules.HandledBackoff
+            Rules.HandledBackoff,
+            Rules.CountedWait
         );
 
     public override void Initialize(AnalysisContext context)

@@ -169,4 +169,13 @@ internal static class Rules
         DiagnosticSeverity.Info,
         isEnabledByDefault: true
     );
+
+    public static readonly DiagnosticDescriptor CountedWait = new(
+        "COORD019",
+        "A circuit breaker counts a wait",
+        "This circuit breaker handles every exception, so it counts the suspension in {0} as a failure. Write 'Handle<EffectFailure>()', or move the wait out of the policy.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
 }

@@ -41,6 +41,7 @@ internal static class TracedRules
                 .. LostChanges.Check(trace, source),
                 .. DeadHandlers.Check(trace, defaults),
                 .. RealTimers.Check(trace),
+                .. CountedWaits.Check(trace),
                 .. TrackedEntities.Check(trace, source),
                 .. UnwrappedTools.Check(trace, source),
                 .. AsyncVoids.Check(trace),

@@ -69,23 +69,27 @@ public sealed class When_a_tool_reports_an_error
         site.Calls.Count.ShouldBe(6);
     }
 
-    [Fact]
-    public async Task An_agent_s_own_code_can_call_it_again_and_reads_what_it_has_written()
+    [Theory, InlineData("0.6", 1), InlineData(Testing.TestDefaults.Newest, 2)]
+    public async Task An_agent_s_own_code_can_call_it_again_and_reads_what_it_has_written(string defaults, int reads)
     {
         await using var site = await Site.PinnedAsync(send: NotDone);
-        var (context, mail, send) = (new TestAgentContext(), site.Load(), new { to = "ada", act = "unless-labelled" });
+        var (context, mail, send) = (
+            new TestAgentContext { Defaults = defaults },
+            site.Load(),
+            new { to = "ada", act = "unless-labelled" }
+        );
 
         for (var attempt = 0; attempt < 2; attempt++, context = await context.NextAttemptAsync())
         {
             (await context.CallMcpAsync(mail, "status")).Text.ShouldBe("status 1");
-            (await context.CallMcpAsync(mail, "status")).Text.ShouldBe("status 1");
+            (await context.CallMcpAsync(mail, "status")).Text.ShouldBe($"status {reads}");
             (await Should.ThrowAsync<EffectFailure>(context.CallMcpAsync(mail, "send", send))).Message.ShouldContain("No label.");
             await context.CallMcpAsync(mail, "label");
             (await context.CallMcpAsync(mail, "send", send)).Text.ShouldBe("sent");
-            (await context.CallMcpAsync(mail, "status")).Text.ShouldBe("status 5");
+            (await context.CallMcpAsync(mail, "status")).Text.ShouldBe($"status {reads + 4}");
         }
 
-        site.Calls.Count.ShouldBe(5);
+        site.Calls.Count.ShouldBe(reads + 4);
     }
 
     private static string NamesOf(Site site) => string.Join(',', site.Calls.Select(call => call["name"]));

@@ -37,7 +37,7 @@ internal sealed record ValueLoss(LossKind Kind, string Pointer, Type Root)
 {
     public const string Remedy =
         "Make the member public and settable, declare its exact type or list that with [JsonDerivedType], use the default comparer, or register a converter "
-        + "with CoordinationJson.AddConverters. If it may be lost, give it both [JsonIgnore] and [field: NonSerialized].";
+        + "with CoordinationJson.AddConverters. Replace a library's object by its id or a record of your own. If the member may be lost, give it both [JsonIgnore] and [field: NonSerialized].";
 
     /// <summary>The pointer without the keys of dictionaries. They are content, which a log or a failure must not repeat.</summary>
     public string Member

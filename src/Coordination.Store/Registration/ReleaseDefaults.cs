@@ -64,6 +64,7 @@ internal sealed record ReleaseDefaults(string Release)
             RepeatsToolCalls = true,
             WatchesToolContexts = true,
             RefusesUnrecordedWorkInDotNet = true,
+            CountsDatabaseWrites = true,
             CancelsAtSuspension = true,
             OmitsReplayedLogsInDotNet = true,
             RefusesHiddenState = true,
@@ -163,6 +164,9 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether an equal read in .NET is made again, as one in Python or TypeScript is. Otherwise it gets the first result, and the run is marked.</summary>
     public bool RepeatsReads { get; private init; }
+
+    /// <summary>Whether a function's write through EF Core counts like a modifying HTTP request, after which no refusal or wait proves that it has not acted.</summary>
+    public bool CountsDatabaseWrites { get; private init; }
 
     /// <summary>Whether a worker's suspension reaches .NET code as a cancellation, which circuit breakers and retry policies ignore.</summary>
     public bool CancelsAtSuspension { get; private init; }

@@ -49,7 +49,7 @@ internal static class CallArguments
         foreach (var (name, value) in arguments)
         {
             if (
-                ToolArguments.ParameterOf(function, name)?.ParameterType is { } type
+                function.UnderlyingMethod?.GetParameters().FirstOrDefault(parameter => parameter.Name == name)?.ParameterType is { } type
                 && type != typeof(object)
                 && type.IsInstanceOfType(value)
                 && !PlainValues.Includes(value, typeof(object), isUntyped: true)

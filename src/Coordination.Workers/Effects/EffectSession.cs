@@ -402,6 +402,11 @@ internal sealed partial class EffectSession
                         return made;
                     }
 
+                    if (intent.IsKept && Find(intent.Key) is { Status: EffectStatus.Retryable or EffectStatus.NotDone })
+                    {
+                        Unrecorded.BeforeRetry(intent);
+                    }
+
                     LeaveEntitiesBehind(intent);
                     if (intent.HasPartialResult?.Invoke() is true)
                     {

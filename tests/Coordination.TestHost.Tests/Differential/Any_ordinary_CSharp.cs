@@ -164,7 +164,7 @@ public sealed partial class Any_ordinary_CSharp(ITestOutputHelper output)
         using var plainWorld = new World();
         await using var db = plainWorld.Open();
         string? expected = null;
-        await Record.ExceptionAsync(async () => expected = await compiled.Plain(new(plainWorld), plainWorld, db));
+        await Record.ExceptionAsync(async () => expected = await compiled.Plain(new(plainWorld, db), plainWorld, db));
         var (plain, done, result) = (
             plainWorld.Done(),
             world.Done(),

@@ -9,7 +9,7 @@ namespace Coordination.TestHost.Tests.Differential;
     "CA1822",
     Justification = "The generated source calls these on an instance."
 )]
-public sealed class PlainContext(World world)
+public sealed class PlainContext(World world, BankDb injected)
 {
     public const string Answer = "yes";
 
@@ -44,6 +44,8 @@ public sealed class PlainContext(World world)
         await using var db = world.Open();
         await write((TDb)(DbContext)db, CancellationToken.None);
         await db.SaveChangesAsync();
+        // The injected context's copies are stale now. Saving one would lose this update, which the engine need not reproduce.
+        injected.ChangeTracker.Clear();
     }
 
     public Task SleepAsync(TimeSpan duration) => Task.CompletedTask;

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.TestHost.Tests.Differential;
@@ -26,6 +27,7 @@ public sealed class Unrecorded_work_in_CSharp : IAsyncLifetime
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         server = builder.Build();
+        server.Map("busy", () => Results.StatusCode(StatusCodes.Status429TooManyRequests));
         server.Map("{**path}", (HttpRequest request) => requests.Enqueue($"{request.Method} {request.Path}"));
         await server.StartAsync();
         http.BaseAddress = new Uri(server.Urls.Single());
@@ -161,6 +163,104 @@ public sealed class Unrecorded_work_in_CSharp : IAsyncLifetime
         (run.Status, run.Warnings.Count, world.Done().Length).ShouldBe((RunInfo.Completed, 0, 30));
     }
 
+    [Theory, InlineData("a refusal"), InlineData("a question")]
+    public async Task Is_not_repeated_by_an_irreversible_function_that_has_saved_before(string next)
+    {
+        await using var db = world.Open();
+        var context = new TestAgentContext();
+
+        await Record.ExceptionAsync(PayAsync);
+        context = await context.NextAttemptAsync("approve", true);
+        var doubt = await Should.ThrowAsync<InputRequiredException>(PayAsync);
+
+        doubt.Question.ShouldContain("Did pay@1 happen?");
+        world.Done().ShouldBe(["payout"]);
+
+        Task PayAsync() =>
+            context.Effect(
+                "pay",
+                EffectClass.Irreversible,
+                null,
+                async (_, token) =>
+                {
+                    db.Add(new Payout());
+                    await db.SaveChangesAsync(token);
+                    await (
+                        next == "a refusal"
+                            ? SendAsync(HttpMethod.Post, "/busy")
+                            : context.AskPersonAsync("approve", new PersonQuestion<bool>("Pay?"), token)
+                    );
+                }
+            );
+    }
+
+    [Fact]
+    public async Task Includes_a_request_that_the_retry_of_a_transaction_would_repeat()
+    {
+        var run = await RunAsync(context =>
+            context.Transaction<BankDb>(
+                "book",
+                null,
+                async (_, _) =>
+                {
+                    await SendAsync(HttpMethod.Post, "/mail");
+                    world.Interrupt("book", Fault.Busy);
+                }
+            )
+        );
+
+        run.Result.ShouldNotBeNull().ShouldContain("A Transaction sends POST");
+        requests.ShouldBe(["POST /mail"]);
+    }
+
+    [Fact]
+    public async Task Includes_the_key_that_a_transaction_generates_for_an_entity_of_the_agent()
+    {
+        var run = await RunAsync(context =>
+        {
+            var payout = new Payout();
+            return context.Transaction<BankDb>("book", null, async (db, token) => await db.AddAsync(payout, token));
+        });
+
+        run.Result.ShouldNotBeNull().ShouldContain("adds a Payout of the agent, whose generated key");
+    }
+
+    [Fact]
+    public async Task Does_not_include_a_transaction_that_fails_whose_exception_reaches_the_agent()
+    {
+        Exception? cause = null;
+
+        var run = await RunAsync(async context =>
+            cause = (
+                await Should.ThrowAsync<EffectFailure>(
+                    context.Transaction<BankDb>("book", null, async (db, token) => await db.AddAsync(new Account { Id = 1 }, token))
+                )
+            ).InnerException
+        );
+
+        run.Status.ShouldBe(RunInfo.Completed);
+        cause.ShouldBeOfType<DbUpdateException>();
+    }
+
+    [Fact]
+    public async Task Leaves_no_stale_entity_for_a_later_read()
+    {
+        await using var db = world.Open();
+        await using var other = world.Open();
+        var context = new TestAgentContext();
+        Task<int> BalanceAsync() => context.Read("balance", null, async token => (await db.Accounts.SingleAsync(token)).Balance);
+
+        var before = await BalanceAsync();
+        await context.Effect(
+            "empty",
+            EffectClass.Idempotent,
+            null,
+            (_, token) => other.Accounts.ExecuteUpdateAsync(account => account.SetProperty(one => one.Balance, 0), token)
+        );
+
+        (before, await BalanceAsync()).ShouldBe((1_000, 0));
+    }
+
     [Fact]
     public async Task Stops_such_a_retry_in_a_test_context_which_has_no_new_services()
     {
@@ -172,7 +272,7 @@ public sealed class Unrecorded_work_in_CSharp : IAsyncLifetime
         world.Done().ShouldBeEmpty();
     }
 
-    private static Task<ScriptedRun> RunAsync(Func<AgentContext, Task> beforeSleep, string defaults = TestDefaults.Newest) =>
+    private Task<ScriptedRun> RunAsync(Func<AgentContext, Task> beforeSleep, string defaults = TestDefaults.Newest) =>
         ScriptedRun.OfAsync(
             async (_, context, token) =>
             {
@@ -180,7 +280,8 @@ public sealed class Unrecorded_work_in_CSharp : IAsyncLifetime
                 await context.SleepAsync(Hour, token);
                 return "done";
             },
-            defaults
+            defaults,
+            coordination => coordination.Services.AddScoped(_ => world.Open())
         );
 
     private Task DebitAsync(AgentContext context, BankDb db) =>
@@ -200,5 +301,6 @@ public sealed class Unrecorded_work_in_CSharp : IAsyncLifetime
     {
         using var request = new HttpRequestMessage(method, path);
         using var response = await http.SendAsync(request);
+        response.EnsureSuccessStatusCode();
     }
 }

@@ -61,6 +61,10 @@ internal static class CallEvidence
         error switch
         {
             EffectFailure nested when scope.ForeignError is null => nested.Error is { } inner ? inner with { IsUnexplained = false } : null,
+            CallFailedException { InnerException: { } cause } when scope.RollsBack => new RecordedError(
+                RecordedError.Describe(cause),
+                IsUnexplained: false
+            ),
             CallFailedException or RunFailure when scope.ForeignError is null => null,
             _ => new RecordedError(
                 scope.ForeignError ?? RecordedError.Describe(error),

@@ -15,6 +15,7 @@ internal sealed class DatabaseWatch : IObserver<DiagnosticListener>, IObserver<K
     private static readonly string?[] Events =
     [
         CoreEventId.StartedTracking.Name,
+        CoreEventId.ValueGenerated.Name,
         CoreEventId.SaveChangesStarting.Name,
         RelationalEventId.TransactionStarted.Name,
     ];
@@ -40,7 +41,8 @@ internal sealed class DatabaseWatch : IObserver<DiagnosticListener>, IObserver<K
 
     public void OnNext(KeyValuePair<string, object?> value)
     {
-        var entry = (value.Value as EntityEntryEventData)?.EntityEntry;
+        var generated = (value.Value as PropertyValueEventData)?.EntityEntry;
+        var entry = generated ?? (value.Value as EntityEntryEventData)?.EntityEntry;
         if (
             UnrecordedWork.OfCaller is not { } work
             || (entry?.Context ?? (value.Value as DbContextEventData)?.Context) is not ({ } db and not ModuleDbContext)
@@ -49,13 +51,21 @@ internal sealed class DatabaseWatch : IObserver<DiagnosticListener>, IObserver<K
             return;
         }
 
-        work.Entities.Used(db, entry?.Entity);
+        work.Entities.Used(db, entry?.Entity, hasGeneratedValue: generated is not null);
         var isSave = value.Key == CoreEventId.SaveChangesStarting.Name;
-        if (EffectScope.Current is null && (isSave ? db.ChangeTracker.HasChanges() : IsWrite(value.Value)))
+        if (!(isSave ? db.ChangeTracker.HasChanges() : IsWrite(value.Value)))
+        {
+            return;
+        }
+
+        if (EffectScope.Current is not { } function)
         {
             work.Writing($"The agent writes through {db.GetType().Name} {UnrecordedSave}");
+            return;
         }
-        else if (isSave)
+
+        work.WritingIn(function);
+        if (isSave)
         {
             work.Entities.Saving(db);
         }

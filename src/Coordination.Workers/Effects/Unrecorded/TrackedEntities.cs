@@ -6,10 +6,11 @@ namespace Coordination.Workers;
 /// Keeps the state of a <see cref="DbContext"/> from crossing the boundary of a function, because a replay skips the function and has a new context:
 /// 1. the agent has no unsaved changes and no open transaction when it acts or waits, and a function saves no entity that other code has added;
 /// 2. a function leaves no unsaved changes, and no tracked entity in its result or in the agent's variables;
-/// 3. the retry of a failed function gets new services.
+/// 3. if it <paramref name="clears"/>, a context forgets a function's other entities, so that the next function reads the database, with or without a replay;
+/// 4. the retry of a failed function gets new services.
 /// A context is not thread safe, so none is inspected while another function uses it.
 /// </summary>
-internal sealed class TrackedEntities(UnrecordedWork work)
+internal sealed class TrackedEntities(UnrecordedWork work, bool clears)
 {
     private const string RightForm =
         "Load, change and save entities inside one function, best in context.Transaction<TDb>(name, args, (db, token) => …).";
@@ -20,11 +21,14 @@ internal sealed class TrackedEntities(UnrecordedWork work)
     private readonly Lock gate = new();
     private readonly Dictionary<DbContextId, Usage> contexts = [];
 
+    /// <summary>For each running function, the entities to which EF Core has given a value, such as a key.</summary>
+    private readonly Dictionary<EffectScope, HashSet<object>> generated = [];
+
     /// <summary>What the last try of each failed function has left, by key.</summary>
     private readonly Dictionary<string, Leftover> leftovers = new(StringComparer.Ordinal);
 
     /// <summary>Notes that the calling code uses a context, and the entity that it has begun to track, if any.</summary>
-    public void Used(DbContext db, object? entity)
+    public void Used(DbContext db, object? entity, bool hasGeneratedValue)
     {
         lock (gate)
         {
@@ -40,6 +44,12 @@ internal sealed class TrackedEntities(UnrecordedWork work)
             else if (entity is not null)
             {
                 tracked.Add(entity);
+            }
+
+            if (hasGeneratedValue && EffectScope.Current is { } generating)
+            {
+                generated.TryAdd(generating, new(ReferenceEqualityComparer.Instance));
+                generated[generating].Add(entity!);
             }
         }
     }
@@ -98,10 +108,12 @@ internal sealed class TrackedEntities(UnrecordedWork work)
         {
             lock (gate)
             {
-                foreach (var (usage, state, _) in End(function).Where(left => left.State.Pending is not null || left.Own.Count > 0))
+                generated.Remove(function);
+                foreach (var (usage, state, own) in End(function).Where(left => left.State.Pending is not null || left.Own.Count > 0))
                 {
-                    var problem = state.Pending is null ? null : Unsaved(tool, usage, state);
-                    leftovers[key] = new Leftover(problem ?? leftovers.GetValueOrDefault(key)?.Problem);
+                    leftovers[key] = new Leftover(
+                        ProblemOf(usage, state, own, returned: null) ?? leftovers.GetValueOrDefault(key)?.Problem
+                    );
                 }
             }
 
@@ -112,14 +124,33 @@ internal sealed class TrackedEntities(UnrecordedWork work)
         {
             foreach (var (usage, state, own) in End(function))
             {
-                if ((state.Pending is null ? Escaped(tool, own, call, result) : Unsaved(tool, usage, state)) is { } problem)
+                if (ProblemOf(usage, state, own, result) is { } problem)
                 {
                     work.Changed(problem);
                 }
             }
+
+            // This loss needs no context that outlives the function.
+            if (generated.Remove(function, out var keyed) && Reachable.First(call, keyed.Contains, MaxCaptured) is { } captured)
+            {
+                work.Changed(
+                    $"The function of {tool} adds a {captured.GetType().Name} of the agent, whose generated key a replay would lack. Create it inside the function, and return its id."
+                );
+            }
         }
 
         return result;
+
+        string? ProblemOf(Usage usage, ContextState state, HashSet<object> own, object? returned)
+        {
+            var problem = state.Pending is null ? Escaped(tool, own, call, returned) : Unsaved(tool, usage, state);
+            if (problem is null && clears && !usage.IsAgents)
+            {
+                usage.Forget(own);
+            }
+
+            return problem;
+        }
     }
 
     /// <summary>Returns what the failed try of a function has left in a context that outlives it; null if nothing.</summary>
@@ -190,6 +221,15 @@ internal sealed class TrackedEntities(UnrecordedWork work)
 
         /// <summary>The running functions that have used it, each with the entities that it has begun to track.</summary>
         public Dictionary<EffectScope, HashSet<object>> Functions { get; } = [];
+
+        /// <summary>Detaches these entities, unless the context also tracks others, which may refer to them.</summary>
+        public void Forget(HashSet<object> entities)
+        {
+            if (entities.Count > 0 && db.ChangeTracker.Entries().All(entry => entities.Contains(entry.Entity)))
+            {
+                db.ChangeTracker.Clear();
+            }
+        }
 
         /// <summary>Returns null if the context has been disposed, or its pool has lent it to other code.</summary>
         public ContextState? Inspect()

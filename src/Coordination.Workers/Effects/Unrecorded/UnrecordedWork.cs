@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Transactions;
 
 namespace Coordination.Workers;
@@ -12,13 +13,16 @@ internal sealed class UnrecordedWork(EffectSession session)
 
     private string? first;
 
+    /// <summary>The keys of the calls whose current try has written through EF Core.</summary>
+    private ConcurrentDictionary<string, bool>? writers;
+
     /// <summary>That of the step whose code, or whose function, the caller is; null in the library's own code, and where the agent has exempted its work.</summary>
     public static UnrecordedWork? OfCaller =>
         Flow.Current is { Call: null, Scope.Step: var step } && !Exempt.Value && !step.Root.Drained.IsCompleted
             ? step.Settings.Unrecorded as UnrecordedWork
             : null;
 
-    public TrackedEntities Entities => LazyInitializer.EnsureInitialized(ref field, () => new TrackedEntities(this));
+    public TrackedEntities Entities => LazyInitializer.EnsureInitialized(ref field, () => new TrackedEntities(this, clears: IsRefused));
 
     private bool IsRefused =>
         session.Defaults.RefusesUnrecordedWorkInDotNet || (session.IsRemote && session.Defaults.RefusesUnrecordedWork);
@@ -82,6 +86,35 @@ internal sealed class UnrecordedWork(EffectSession session)
         }
 
         Repeated(problem);
+    }
+
+    /// <summary>Notes a function's write through EF Core, which no refusal of a later request undoes.</summary>
+    public void WritingIn(EffectScope function)
+    {
+        if (function.RollsBack)
+        {
+            return;
+        }
+
+        LazyInitializer.EnsureInitialized(ref writers)[function.Key] = true;
+        if (session.Defaults.CountsDatabaseWrites)
+        {
+            function.Sent(HttpMethod.Post);
+            function.Observed.Sending(HttpMethod.Post);
+        }
+    }
+
+    /// <summary>Checks an effect whose try counts as not done, before it is called again.</summary>
+    public void BeforeRetry(EffectIntent intent)
+    {
+        if (writers?.TryRemove(intent.Key, out _) is true && intent.Tool.Class is EffectClass.Irreversible or EffectClass.Probed)
+        {
+            session.Warn(
+                $"The function of {intent.Tool.Id} is called again although it has written through EF Core. Give that write its own context.Transaction."
+            );
+        }
+
+        BeforeActOrWait();
     }
 
     /// <exception cref="PermanentFailure">This execution lacks state that an earlier one had.</exception>
