@@ -73,7 +73,9 @@ async function retry(call: (attempt: number) => Promise<unknown>): Promise<unkno
 
 const settled = (branch: Promise<unknown>) => branch.then(show, show)
 
-const server = createServer((request, response) => response.writeHead(request.url === '/missing' ? 404 : request.url === '/busy' ? 503 : 200).end()).listen(0, '127.0.0.1')
+const server = createServer((request, response) =>
+  response.writeHead(request.url === '/missing' ? 404 : request.url === '/busy' ? 503 : 200).end(),
+).listen(0, '127.0.0.1')
 server.headersTimeout = server.requestTimeout = 0
 await once(server, 'listening')
 const { port } = server.address() as AddressInfo
