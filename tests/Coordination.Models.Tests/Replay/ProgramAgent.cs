@@ -68,7 +68,8 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
             case Op.Act or Op.Backoff:
                 return await ActAsync(path, value, refusesOnce: node.Op == Op.Backoff).ConfigureAwait(false);
             case Op.Fallback or Op.Refusal:
-                return await FallBackAsync(path, value, isFinal: node.Op == Op.Refusal);
+                // Only older defaults let the agent fall back on a backoff.
+                return await FallBackAsync(path, value, isFinal: node.Op == Op.Refusal || context.Session.Defaults.SuspendsAtBackoff);
             case Op.Read or Op.Now or Op.Timeout or Op.Record or Op.Child or Op.Submit or Op.Ask or Op.AskBlocking:
                 return Mix(value, world.Saw(context, path, await ObserveAsync(node, path, value)));
             case Op.Publish:
