@@ -72,11 +72,13 @@ export function followChat(chat: FollowedChat, options: FollowOptions): () => vo
   const stopping = new AbortController()
   const isBusy = () => chat.status === 'submitted' || chat.status === 'streaming'
   const ids = () => chat.messages.map(message => message.id).join()
+  /** An edit replaces this message under its id. */
+  const prompt = () => chat.messages.filter(message => message.role === 'user').at(-1)
   /** What the page had when it last agreed with the server. */
-  let agreed: { version: string; ids: string; error: Error | undefined } | undefined
+  let agreed: { version: string; ids: string; prompt: unknown; error: Error | undefined } | undefined
 
   async function load(): Promise<Page | undefined> {
-    const version = agreed?.ids === ids() && agreed.error === chat.error ? agreed.version : ''
+    const version = agreed?.ids === ids() && agreed.prompt === prompt() && agreed.error === chat.error ? agreed.version : ''
     const response = await request(`${api}/${encodeURIComponent(chat.id)}/messages?version=${version}`, {
       headers: (typeof headers === 'function' ? await headers() : headers) ?? {},
       signal: AbortSignal.any([stopping.signal, AbortSignal.timeout(60_000)]),
@@ -100,7 +102,7 @@ export function followChat(chat: FollowedChat, options: FollowOptions): () => vo
     const running = page.messages.findIndex(message => message.id === page.running)
     const continued = last?.id === page.running ? last : page.messages[running]
     chat.messages = continued ? [...page.messages.slice(0, running), continued] : page.messages
-    const loaded = { version: page.version, ids: ids(), error: continued ? undefined : chat.error }
+    const loaded = { version: page.version, ids: ids(), prompt: prompt(), error: continued ? undefined : chat.error }
     if (continued) await chat.resumeStream()
     agreed = loaded
   }

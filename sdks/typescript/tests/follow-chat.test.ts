@@ -1,0 +1,33 @@
+import { expect, test, vi } from 'vitest'
+import { followChat, type FollowedChat } from '../src/chat.ts'
+
+test('a page shows the stored message again after an edit that has not reached the server', async () => {
+  const stored = { id: 'm-1', role: 'user', text: 'stored' }
+  const chat: FollowedChat = {
+    id: 'chat',
+    status: 'ready',
+    error: undefined,
+    messages: [],
+    sendMessage: () => Promise.resolve(),
+    resumeStream: () => Promise.resolve(),
+    clearError: () => {},
+  }
+  const server = vi.fn<typeof fetch>(url =>
+    Promise.resolve(
+      (url as string).endsWith('version=1')
+        ? new Response(null, { status: 204 })
+        : Response.json({ messages: [stored], version: '1', running: null }),
+    ),
+  )
+  const stop = followChat(chat, { api: '/chat', intervalMs: 1, fetch: server })
+  try {
+    await vi.waitFor(() => expect(server).toHaveBeenLastCalledWith('/chat/chat/messages?version=1', expect.anything()))
+    const edited = { ...stored, text: 'edited' }
+
+    chat.messages = [edited]
+
+    await vi.waitFor(() => expect(chat.messages).toEqual([stored]))
+  } finally {
+    stop()
+  }
+})
