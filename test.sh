@@ -53,7 +53,7 @@ in Chromium. Of several shards, the last does that.
                     broker      a broker outage of ten minutes
                     step        a step of five minutes
                     properties  30,000 random histories of runs and ballots, and more cases of the other property tests
-                    replay      3,000 random agent programs, suspended and replayed
+                    replay      5,000 random agent programs, suspended and replayed
                     laws        2,000 random histories of requests, failures, erasures and restores
                     simulation  simulated crashes and reordered messages, and every planted bug
                     versions    processes of each release beside the current version

@@ -52,7 +52,7 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
         ),
         new(
             "replay",
-            "3,000 random agent programs, suspended and replayed",
+            "5,000 random agent programs, suspended and replayed",
             [
                 Classes("Models", "Any_program").With("COORDINATION_REPLAY_PROGRAMS", "3000"),
                 Classes("TestHost", "Any_ordinary_CSharp").With(TestSize.Variable, "2000"),
