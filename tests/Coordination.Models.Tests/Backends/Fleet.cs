@@ -13,7 +13,8 @@ internal static class Fleet
     public static async Task<Embedded> StartAsync(
         Action<BackendOptions>? main = null,
         Action<WorkerOptions>? workers = null,
-        bool onServers = false
+        bool onServers = false,
+        string defaults = TestDefaults.Newest
     )
     {
         var broker = onServers ? await (await TestServers.Rabbit(CancellationToken.None)).NewVirtualHostAsync() : null;
@@ -26,7 +27,8 @@ internal static class Fleet
                     .ConfigureWorkers(options => options.OutageAllowance = TimeSpan.FromMinutes(1))
                     .ConfigureWorkers(workers ?? (_ => { })),
             agent => agent.Concurrency = 40,
-            onServers ? c => c.UseRabbitMq(broker!.ToString()).UsePostgres(database!) : null
+            onServers ? c => c.UseRabbitMq(broker!.ToString()).UsePostgres(database!) : null,
+            defaults
         );
     }
 

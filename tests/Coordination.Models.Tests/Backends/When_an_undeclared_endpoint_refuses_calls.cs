@@ -59,10 +59,38 @@ public sealed class When_an_undeclared_endpoint_refuses_calls
     }
 
     [Fact, Trait("req", "UPS-09")]
-    public async Task A_long_Retry_After_pauses_other_steps_too_and_an_agent_can_catch_it()
+    public async Task A_long_Retry_After_suspends_a_step_that_would_catch_it_and_pauses_other_steps_too()
     {
         await using var provider = ScriptedProvider.Start(_ => Reply.Error(ProviderError.RateLimited, TimeSpan.FromMinutes(2)));
         await using var worker = await Fleet.StartAsync();
+        var model = provider.Client(WireFormat.OpenAIChat);
+        var caught = false;
+        async Task<string> CatchAsync(AgentContext context)
+        {
+            try
+            {
+                return (await context.Ask(model, Shop.Prompt)).Text;
+            }
+            catch (EffectFailure failure)
+            {
+                caught = true;
+                context.Missing("an answer", failure);
+                return "no answer";
+            }
+        }
+
+        await worker.SuspendedAsync(await worker.SubmitAsync(CatchAsync), "waits for the end of a backoff");
+        await worker.SuspendedAsync(await worker.AskAsync(model), $"waits for backend 'model:{provider.Endpoint.Authority}");
+
+        caught.ShouldBeFalse();
+        provider.Requests.Count.ShouldBe(1);
+    }
+
+    [Fact, Trait("req", "UPS-09")]
+    public async Task Under_the_defaults_0_6_a_long_Retry_After_pauses_other_steps_too_and_an_agent_can_catch_it()
+    {
+        await using var provider = ScriptedProvider.Start(_ => Reply.Error(ProviderError.RateLimited, TimeSpan.FromMinutes(2)));
+        await using var worker = await Fleet.StartAsync(defaults: "0.6");
         var model = provider.Client(WireFormat.OpenAIChat);
         async Task<string> CatchAsync(AgentContext context)
         {
