@@ -320,8 +320,11 @@ internal class ScopeReplay
         state.Request switch
         {
             // A changed question is asked again, but only once: a text that changes in every replay would be asked forever.
-            { Kind: RequestKind.Question, Name: var id } => IsAnswered(state)
-                && step.History.Named(RequestKind.Question, id).Any(other => other.IsWithdrawn && IsAnswered(other)),
+            // A question about a failure that is retried has not changed. The step's attempts limit how often it is asked.
+            { Kind: RequestKind.Question, Name: var id } => !state.FollowsRetry
+                && IsAnswered(state)
+                && step.History.Named(RequestKind.Question, id)
+                    .Any(other => other is { IsWithdrawn: true, FollowsRetry: false } && IsAnswered(other)),
             // A fresh result would restart the timers after it, and a prompt that changes in every replay would be paid for without end.
             { Kind: RequestKind.Read or RequestKind.Model } request => state is { Completion: not null, FollowsRetry: false }
                 && (

@@ -32,6 +32,13 @@ public sealed partial class Any_ordinary_CSharp(ITestOutputHelper output)
                 Handler = [Statement.Of(Form.Act)],
             },
         ],
+        ["a question before a rethrow"] =
+        [
+            Statement.Of(Form.Catch, 1, Statement.Of(Form.Failing, 2)) with
+            {
+                Handler = [Statement.Of(Form.Wait, 1)],
+            },
+        ],
         ["three bills"] = [Statement.Of(Form.Bill), Statement.Of(Form.Bill), Statement.Of(Form.Bill)],
         ["a retry on an injected context"] = [Statement.Of(Form.Database)],
         ["an entity that leaves a read"] = [Statement.Of(Form.Tracking)],
