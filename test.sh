@@ -334,7 +334,7 @@ check_python() (
     step template-lint "$python" -m ruff check --no-cache --config pyproject.toml "$templates/python"
     step template-types env MYPYPATH=src "$python" -m mypy "$templates/python"
     local more=(../../samples/Trip ../../tests/Coordination.Gateway.Tests/programs/python/parity ../../bench/Coordination.Bench/Peers/others/agents.py
-        ../../tests/Coordination.Packages.Tests/Kubernetes/programs)
+        ../../tests/Coordination.Gateway.Tests/programs/python/stateful.py ../../tests/Coordination.Packages.Tests/Kubernetes/programs)
     step trip-format "$python" -m ruff format --check --no-cache --config pyproject.toml "${more[@]}"
     step trip-lint "$python" -m ruff check --no-cache --config pyproject.toml --extend-ignore D1 "${more[@]}"
     step trip-types env MYPYPATH=src "$python" -m mypy ../../samples/Trip

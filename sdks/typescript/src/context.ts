@@ -113,6 +113,13 @@ export class Context {
     contexts.set(start, this)
   }
 
+  /** When the step began. It is the same in every replay, so a prompt can take today's date from it. */
+  get startedAt(): Date {
+    const { startedAt } = this.#start
+    if (!startedAt) throw new Error("The gateway does not send the step's start time. Upgrade the coordination command.")
+    return new Date(startedAt)
+  }
+
   /** Whether an earlier execution has run this code already. Use it for logs and metrics, never to choose a call. */
   get isReplaying(): boolean {
     return this.#scope.isReplaying

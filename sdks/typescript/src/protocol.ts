@@ -29,6 +29,7 @@ export interface StartMessage extends ScopeMessage {
   tenant: string
   caller?: { subject: string; claims?: Record<string, string[]> | null; team?: string | null } | null
   requestBody?: Record<string, unknown> | null
+  startedAt?: string
   deadline?: string
   fencingToken?: number
   traceparent?: string

@@ -32,6 +32,8 @@ export interface TestHostOptions {
   models?: Record<string, readonly (Reply | ProviderReply)[]>
   /** Whether each step is replayed when it completes or is suspended. A difference fails the test. Default: true. */
   replay?: boolean
+  /** Whether each step is suspended before each call that follows a result, as a crash could. Default: false. */
+  suspendAtEveryCall?: boolean
   /** Limits the real time of each call. Default: 30 seconds. */
   timeoutMs?: number
   /** The path of the file of voters and policies. */
@@ -87,14 +89,14 @@ export class TestHost implements AsyncDisposable {
 
   /** Starts a host. The command `coordination` must be on the PATH, or its path in COORDINATION_BIN. */
   static async start(agents: readonly Served[], options: TestHostOptions = {}): Promise<TestHost> {
-    requireKnown('The test host', options, ['defaults', 'models', 'replay', 'timeoutMs', 'consensus', 'mcp'])
-    const { replay = true, timeoutMs = 30_000, consensus } = options
+    requireKnown('The test host', options, ['defaults', 'models', 'replay', 'suspendAtEveryCall', 'timeoutMs', 'consensus', 'mcp'])
+    const { replay = true, suspendAtEveryCall, timeoutMs = 30_000, consensus } = options
     const models = Object.fromEntries(Object.entries(options.models ?? {}).map(([name, all]) => [name, script(all)]))
     const gateway = new TestGateway(agents, options.defaults, timeoutMs + MARGIN_MS, options.mcp)
     const host = new TestHost(gateway)
     try {
       await gateway.connect()
-      await host.#ask('start', { models, replay, timeoutMs, consensus })
+      await host.#ask('start', { models, replay, suspendAtEveryCall, timeoutMs, consensus })
       return host
     } catch (error) {
       await gateway.close(false)

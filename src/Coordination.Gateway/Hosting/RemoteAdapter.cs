@@ -200,6 +200,7 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         (start["type"], start["contract"], start["method"], start["input"]) = ("start", agent.Text("contract"), method, NodeOf(input));
         (start["runId"], start["rootRunId"], start["stepId"]) = (context.RunId, context.RootRunId, context.StepId);
         (start["attempt"], start["tenant"], start["deadline"]) = (context.Attempt, context.Tenant, context.Deadline);
+        start["startedAt"] = context.StartedAt;
         start["caller"] = JsonSerializer.SerializeToNode(context.Caller, JsonSerializerOptions.Web);
         start["requestBody"] = context.RequestBody is { } body ? NodeOf(body) : null;
         (start["fencingToken"], start["traceparent"]) = (context.FencingToken, Activity.Current?.Id);

@@ -141,7 +141,7 @@ internal sealed class RemoteScope
     private void Begin(Activation activation)
     {
         activation.Message["scope"] = Id;
-        if (scheduler is { Replay.IsOver: false } && !isCall)
+        if (scheduler is { IsReplaying: true } && !isCall)
         {
             activation.Message["isReplay"] = true;
         }

@@ -77,7 +77,7 @@ internal sealed class WireChatClient(HttpClient http, ModelServer server, WireCa
     public object? GetService(Type serviceType, object? serviceKey = null) =>
         serviceType == typeof(ChatClientMetadata) ? new ChatClientMetadata(Request.Format.Provider, server.Url, model)
         : serviceType == typeof(ForwardedCall)
-            ? new ForwardedCall(Request.Format.Operation, Request.SizeOf)
+            ? new ForwardedCall(Request.Format.Operation, Request.SizeOf, Request.Split)
             {
                 IsFree = Request.Format.CountsTokens,
                 Timeout = server.Timeout,

@@ -79,6 +79,24 @@ internal sealed class WireRequest
     /// <inheritdoc cref="ForwardedCall.PromptBytes"/>
     public long SizeOf(IList<ChatMessage> prompt) => Format.CountsTokens ? 0 : BodySize.Of(body) + RepairIn(prompt).Sum(PromptSize.Of);
 
+    /// <inheritdoc cref="ForwardedCall.Split"/>
+    public (JsonObject Frame, JsonElement[] Messages) Split(IList<ChatMessage> prompt)
+    {
+        var frame = JsonObject.Create(body)!;
+        frame[Format.PromptMember] = Format.Path;
+        var given = body.At(Format.PromptMember);
+        var messages =
+            given.ValueKind == JsonValueKind.Array
+                ? given.AsItems()
+                :
+                [
+                    JsonSerializer.SerializeToElement(
+                        new { role = "user", content = given.ValueKind != JsonValueKind.Undefined ? (JsonElement?)given : null }
+                    ),
+                ];
+        return (frame, [.. messages, .. RepairIn(prompt).Select(message => JsonSerializer.SerializeToElement(MessageOf(message)))]);
+    }
+
     public ChatOptions Options()
     {
         var instructions = WireContents.TextOf(body.At(Format == WireFormat.Responses ? "instructions" : "system"));

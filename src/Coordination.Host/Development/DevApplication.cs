@@ -11,7 +11,8 @@ namespace Coordination.Host.Development;
 /// <summary>The embedded application that <c>dev</c> builds around a program.</summary>
 /// <param name="service">The command.</param>
 /// <param name="callerRole">The only role of the API's caller; null gives it all.</param>
-internal sealed class DevApplication(Service service, string? callerRole) : IProgramApplication
+/// <param name="checksReplays">Whether resumed steps are compared with their suspended executions.</param>
+internal sealed class DevApplication(Service service, string? callerRole, bool checksReplays) : IProgramApplication
 {
     /// <summary>Stands for a caller without a role, as in a tools file.</summary>
     public const string NoRole = "authenticated";
@@ -44,6 +45,11 @@ internal sealed class DevApplication(Service service, string? callerRole) : IPro
         var services = builder.Services;
         services.AddEmbedded(settings, program, AdmitChangedSchemas, settings.ReadPolicies);
         services.ConfigureWorkers(worker => worker.RevealsErrors = true);
+        if (checksReplays)
+            services.AddSingleton(_ => new KeptExecutions((_, difference) => output.Note(difference), output.Note)
+            {
+                HasReplayCheck = false,
+            });
         services.AddTelemetry(settings.Configuration, "coordination-dev");
         builder.AddMonitor(settings.Monitor);
         services.AddCoordinationApi(api =>

@@ -47,6 +47,11 @@ internal static class DevCommand
             HelpName = "ROLE",
         };
         callerRole.AcceptOnlyFromAmong([DevApplication.NoRole, .. MonitorRoles.All.Select(MonitorRoles.NameOf)]);
+        var checkReplays = new Option<bool>("--check-replays")
+        {
+            Description =
+                "Compare each resumed step with its suspended execution, which repeats the work outside the context. Needs the defaults 0.7.",
+        };
         var command = new Command(
             "dev",
             $"Run a program's agents with a host, the monitor and the HTTP API, on the file {DatabaseFile.OfDev}."
@@ -60,6 +65,7 @@ internal static class DevCommand
             watch,
             watchAlso,
             callerRole,
+            checkReplays,
         }.WithExamples(
             "coordination dev --watch -- python agent.py",
             "coordination dev --port 5081 --database other.db -- python agent.py"
@@ -89,7 +95,7 @@ internal static class DevCommand
                 await using var fileLock = FileLock.Take(settings.DatabaseFile!);
                 ThrowIfTaken(arguments.GetValue(port));
                 await using var service = new Service(invocation, settings, "Coordination.Gateway", settings.Urls);
-                var application = new DevApplication(service, arguments.GetValue(callerRole));
+                var application = new DevApplication(service, arguments.GetValue(callerRole), arguments.GetValue(checkReplays));
                 var supervisor = new ProgramSupervisor(options, settings.Gateway, application, service.Log)
                 {
                     NextEdit = watcher is null ? null : watcher.NextEdit,

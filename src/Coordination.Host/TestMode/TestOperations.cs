@@ -141,6 +141,7 @@ internal sealed class TestOperations(ProgramConnection program, ReleaseDefaults 
         {
             Defaults = defaults.Release,
             ReplayEveryStep = message.Value("replay").ValueKind != JsonValueKind.False,
+            SuspendAtEveryCall = message.Flag("suspendAtEveryCall"),
         };
         return CoordinationTestHost.StartAsync(
             coordination =>

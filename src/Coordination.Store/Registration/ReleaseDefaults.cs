@@ -73,6 +73,8 @@ internal sealed record ReleaseDefaults(string Release)
             MatchesRequests = true,
             TrustsRefusals = true,
             KeepsScalarsOfResponses = true,
+            ComparesResumedSteps = true,
+            OutlinesPrompts = true,
         };
 
     public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Release06, Newest];
@@ -254,6 +256,12 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether configuration that is added after <c>builder.AddCoordination</c> applies, or stops the start. Otherwise the program warns.</summary>
     public bool ReadsLateSettings { get; private init; }
+
+    /// <summary>Whether a test host keeps each suspended execution, and compares it with the resumed step.</summary>
+    public bool ComparesResumedSteps { get; private init; }
+
+    /// <summary>Whether the history has the digests of each prompt's parts, so that a changed date keeps its answer and a hold names the changed message.</summary>
+    public bool OutlinesPrompts { get; private init; }
 
     /// <summary>Returns null if this release does not know them.</summary>
     public static ReleaseDefaults? Find(string release) => All.FirstOrDefault(defaults => defaults.Release == release.Trim());

@@ -125,6 +125,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
             settings with
             {
                 Stop = stop.Token,
+                Kept = provider.GetService<KeptExecutions>(),
                 DefaultsOfNewStep = ProgramDefaults.Of(provider),
                 // Only the step's defaults turn the checks on here, because a check of release 0.5 has none.
                 StrictChecks = provider.GetService<StrictChecks>() is { Enabled: false } ? false : null,
@@ -160,6 +161,22 @@ internal sealed class DryRun : AgentContext, IStepCommands
     /// <summary>Returns the differences that the worker would log and go on with, except those that it has logged before.</summary>
     public async Task<List<string>> DivergencesAsync() =>
         [.. Divergences(await journal.LoadAsync(CancellationToken.None)).Except(Divergences(Records), StringComparer.Ordinal)];
+
+    /// <summary>Returns the tools of the finished calls that precede the first difference.</summary>
+    public List<string> FunctionsBefore(HistoryChanges changes)
+    {
+        lock (session.Scheduler.Gate)
+        {
+            return
+            [
+                .. from state in session
+                    .Scheduler.History.InScope(null)
+                    .TakeWhile(state => changes.Missing is not [var first, ..] || state.Number < first.Number)
+                where state is { Request.Kind: RequestKind.Read or RequestKind.Effect, DeliveredAfter: not null }
+                select state.Request.Name,
+            ];
+        }
+    }
 
     Guid IStepCommands.NewId() => NewId();
 
@@ -245,7 +262,13 @@ internal sealed class DryRun : AgentContext, IStepCommands
         CurrentStep.Value = new StepCaller(RunId, StepId, AgentType, cause) { MessageId = session.MessageId, History = this };
         try
         {
-            Output = await RunAsync(() => CallAgentAsync(stop));
+            var output = await RunAsync(() => CallAgentAsync(stop));
+            if (settings.Command is ExecuteCommand)
+            {
+                CheckResult(output);
+            }
+
+            Output = output;
             Error = session.Failures.Concealed;
         }
         catch (Exception error)

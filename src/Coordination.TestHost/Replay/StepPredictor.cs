@@ -89,9 +89,9 @@ internal sealed class StepPredictor(IServiceProvider services)
             return Lacking(step.AgentType, versions.Count == 0 ? $"contract {step.Contract}" : $"definition {string.Join(" and ", names)}");
         }
 
-        if ((agent.Options.Inline ? "an inline agent has no journal" : step.Unavailable) is { } cause)
+        if ((agent.Options.Inline ? "an inline agent has no journal" : step.Unavailable) is { } reason)
         {
-            return new(StepOutcome.NotChecked, $"It cannot be replayed: {cause}.");
+            return new(StepOutcome.NotChecked, $"It cannot be replayed: {reason}.");
         }
 
         var dry = new DryRun(agent, run, step, compensated, explains: false);
@@ -101,8 +101,12 @@ internal sealed class StepPredictor(IServiceProvider services)
             return new(StepOutcome.NotChecked, obstacle);
         }
 
-        var changes = HistoryChanges.Of(dry);
-        var prediction = await JudgeAsync(step, dry, changes);
+        var changes = HistoryChanges.Of(dry.Session, dry.Records);
+        var prediction = await JudgeAsync(step, dry, changes) with
+        {
+            SkippedFunctions = dry.FunctionsBefore(changes),
+            PromptCause = changes.PromptChange(dry.Session)?.Cause,
+        };
         if (
             changes.Replacement is not { Kind: RequestKind.Effect or RequestKind.Read or RequestKind.Model or RequestKind.ChildRun } changed
         )
@@ -119,9 +123,10 @@ internal sealed class StepPredictor(IServiceProvider services)
                 Detail =
                     Prediction.Describe(difference)
                     + (
-                        changed.IsPrompt && !agent.Options.KeepModelAnswers
+                        prediction.PromptCause is { } cause ? $"\n {cause}"
+                        : changed.IsPrompt && !agent.Options.KeepModelAnswers && services.GetService<KeptExecutions>() is null
                             ? "\n  If you have edited the prompt, set the agent's option KeepModelAnswers, and the step keeps its recorded answers."
-                            : ""
+                        : ""
                     ),
                 Change = changed.Kind == RequestKind.Effect ? ChangeOf(difference) : null,
             }
@@ -134,7 +139,10 @@ internal sealed class StepPredictor(IServiceProvider services)
         {
             // The calls that follow an unreadable result are missing only because of the hold.
             var isUnreadable = hold.QuestionId.StartsWith($"{Nondeterminism.QuestionPrefix}result-", StringComparison.Ordinal);
-            return new(StepOutcome.Held, (isUnreadable ? null : changes.Describe(dry)) ?? hold.Question.Split('\n')[0]);
+            return new(
+                StepOutcome.Held,
+                (isUnreadable ? null : changes.Describe(dry.Session, dry.Output is not null)) ?? hold.Question.Split('\n')[0]
+            );
         }
 
         if (dry.Error is SuspendSignal { Wait: Wait.Backoff { IsHold: true } retry })
@@ -152,7 +160,7 @@ internal sealed class StepPredictor(IServiceProvider services)
                 : new(StepOutcome.Fails, thrown);
         }
 
-        if (changes.Describe(dry) is { } difference)
+        if (changes.Describe(dry.Session, dry.Output is not null) is { } difference)
         {
             return changes.Replacement?.Kind switch
             {

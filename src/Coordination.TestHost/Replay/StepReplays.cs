@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Coordination.Monitor;
 using Coordination.Operations;
 using Coordination.Sagas.Runs;
@@ -13,6 +14,8 @@ internal sealed class StepReplays(IServiceProvider services, Reads reads, IReadO
         .. new[] { StepStatus.Done, StepStatus.Dispatched, StepStatus.InputWait }.Select(status => RunJson.NameOf(status)),
     ];
 
+    /// <summary>What the comparisons with kept executions have found. A step's plain replay is judged first, because it names the cause of its own faults better.</summary>
+    private readonly ConcurrentDictionary<(Guid RunId, string StepId), string> differences = [];
     private readonly Dictionary<Guid, (string Steps, long Records)> checkedRuns = [];
     private readonly HashSet<(Guid RunId, string StepId, bool IsDone, int Records)> checkedSteps = [];
 
@@ -42,6 +45,10 @@ internal sealed class StepReplays(IServiceProvider services, Reads reads, IReadO
         services.TryAddSingleton<MonitorOptions>();
         services.TryAddSingleton<Reads>();
         services.TryAddSingleton(provider => new StepReplays(provider, provider.GetRequiredService<Reads>(), watched));
+        services.TryAddSingleton(provider => new KeptExecutions(
+            (step, difference) => provider.GetRequiredService<StepReplays>().differences[(step.RunId, step.StepId)] = difference,
+            Console.Error.WriteLine
+        ));
     }
 
     /// <summary>Replays each step that has completed or suspended since the last call. The engine must be idle.</summary>
@@ -76,11 +83,17 @@ internal sealed class StepReplays(IServiceProvider services, Reads reads, IReadO
                     && await FaultOfAsync(run, step, cancellationToken) is { } fault
                 )
                 {
+                    differences.TryRemove((id, step.Id), out _);
                     throw new InvalidOperationException($"A replay of step '{step.Id}' (agent '{step.AgentType}', run {id}) {fault}");
                 }
             }
 
             checkedRuns[id] = state;
+        }
+
+        if (differences.Keys.ToList() is [var first, ..] && differences.TryRemove(first, out var difference))
+        {
+            throw new InvalidOperationException(difference);
         }
     }
 
@@ -94,8 +107,8 @@ internal sealed class StepReplays(IServiceProvider services, Reads reads, IReadO
         return calls.First
             ?? (
                 found.Outcome is >= StepOutcome.AsksModelAgain and <= StepOutcome.Held or StepOutcome.Fails
-                    ? $"differs from its first execution: {found.Detail}\n"
-                        + "Take times, ids and random numbers from the context (Now, NewId, NextRandom), and other changing values from a Read."
+                    ? $"differs from its first execution: {found.Detail}"
+                        + (found.PromptCause is null ? $"\n{SkippedFunctions.Advice(found.SkippedFunctions)}" : "")
                     : null
             );
     }

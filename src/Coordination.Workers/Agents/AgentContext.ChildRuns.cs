@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Microsoft.Extensions.DependencyInjection;
@@ -43,7 +44,11 @@ public abstract partial class AgentContext
         if (SessionIfAny is { } session)
         {
             session.Policy.CallingChild(name);
-            var request = new Request(RequestKind.ChildRun, name, ArgumentHash.Of(identity, session.Defaults.SortsSets)) { IsKeyed = true };
+            var request = new Request(RequestKind.ChildRun, name, ArgumentHash.Of(identity, session.Defaults.SortsSets))
+            {
+                IsKeyed = true,
+                Content = () => ContentOf(plan),
+            };
             session.NoteCleanUp();
             return session.ScheduleAsync(
                 request,
@@ -135,6 +140,9 @@ public abstract partial class AgentContext
         return TypedOutputAsync<TOutput>(name, CallChildAsync(name, built, identity, cancellationToken, checksCompensation));
     }
 
+    private static JsonNode? ContentOf(RunPlan plan) =>
+        plan.Steps is [{ Input: { } input }] ? Divergence.NodeOf(input) : JsonSerializer.SerializeToNode(plan, ContractJson.Options);
+
     private async Task<T> TypedOutputAsync<T>(string name, Task<RunInfo> child)
     {
         var run = await child;
@@ -166,6 +174,7 @@ public abstract partial class AgentContext
         {
             var run = await StartAsync(name, plan, call.Token);
             call.At = run.EndedAt;
+            Session.ChangedPrompts?.Values.NoteResult(run.Outputs.Values);
             Session.NoteTurnChildRun(name, plan, run);
             if (checksCompensation && call.Recorded is null)
             {

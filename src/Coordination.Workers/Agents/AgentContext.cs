@@ -6,7 +6,7 @@ namespace Coordination.Workers;
 /// <summary>Describes the attempt that an agent executes, and gives it effects, models and child runs. In tests use <see cref="TestAgentContext"/>.</summary>
 public abstract partial class AgentContext
 {
-    private readonly IReadOnlyDictionary<string, JsonElement> answers = NoAnswers;
+    private IReadOnlyDictionary<string, JsonElement> answers = NoAnswers;
 
     private protected AgentContext() { }
 
@@ -41,6 +41,10 @@ public abstract partial class AgentContext
         }
         init => answers = value;
     }
+
+    /// <summary>Adds the answers that a test's earlier attempts have got, such as the default of a question.</summary>
+    private protected void AddAnswers(IEnumerable<KeyValuePair<string, JsonElement>> given) =>
+        answers = answers.UnionBy(given, answer => answer.Key).ToDictionary(StringComparer.Ordinal);
 
     /// <summary>Whether the agent may have used an answer without asking its question again.</summary>
     internal bool HasReadAnswers { get; private set; }
@@ -166,6 +170,9 @@ public abstract partial class AgentContext
     /// <summary>Returns the current time and records it, so that later attempts of the step replay the same value.</summary>
     public DateTimeOffset Now() => Session.Values.Now();
 
+    /// <summary>When the step's first attempt began, in UTC. It is the same in every replay, so a prompt can take today's date from it.</summary>
+    public DateTimeOffset StartedAt => Session.Scheduler.Settings.StartedAt;
+
     /// <summary>Returns a new id and records it, so that later attempts of the step replay the same value.</summary>
     public Guid NewId() => Session.Values.NewId();
 
@@ -245,6 +252,18 @@ public abstract partial class AgentContext
     {
         SessionIfAny?.Unrecorded.ThrowIfStateIsLost();
         return SessionIfAny?.Scheduler.Root.RunAsync(agent) ?? agent();
+    }
+
+    /// <summary>Holds the step if its output or an event has a value that a kept model answer was not about.</summary>
+    internal void CheckResult(JsonElement output)
+    {
+        if (
+            SessionIfAny is { ChangedPrompts: { } prompts, Suspension.IsRaised: false } session
+            && prompts.ObjectionToResult(() => new StepResult(output, Events, State: null).ToNode()) is { } objection
+        )
+        {
+            throw session.Suspension.Raise(objection.ToSignal(session.Scheduler.Settings));
+        }
     }
 
     internal ChildRuns? Calls { get; init; }

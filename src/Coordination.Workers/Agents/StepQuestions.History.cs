@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace Coordination.Workers;
 
 // A question is one of the step's waits, and its answer belongs to one request with one text.
@@ -40,7 +42,10 @@ internal sealed partial class StepQuestions
     {
         var (scheduler, questionId, rank) = (session!.Scheduler, request.Name, session.QuestionRank);
         return session.ScheduleAsync(
-            request,
+            request with
+            {
+                Content = () => new JsonObject { ["text"] = question, ["subject"] = Divergence.NodeOf(terms.Subject) },
+            },
             added =>
             {
                 var number = Enumerable

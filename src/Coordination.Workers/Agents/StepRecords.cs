@@ -100,7 +100,10 @@ internal sealed class StepRecords(IReadOnlyDictionary<string, RecordValue>? rece
                     RequestKind.RecordChange,
                     name,
                     $"{Stored(name).Version} {ArgumentHash.Of(given, scheduler.Settings.SortsSets)}"
-                );
+                )
+                {
+                    Content = () => Divergence.NodeOf(WholeJson.Identifying(given)),
+                };
                 scheduler.Take(request, added => added with { Value = Checked(name, change(Latest(name))).GetRawText() });
             }
             else

@@ -22,7 +22,8 @@ internal sealed class RecordedChildRuns(RunClient runs, Func<string, IEnumerable
         await loading.WaitAsync(cancellationToken);
         try
         {
-            if (!IsKnown(id))
+            // The history has the end of a recorded call, whatever a kept execution has read a moment ago.
+            if (!IsKnown(id) || (step.Current.Call?.Recorded is not null && known[id].Run is not { IsTerminal: true }))
             {
                 Guid[] ids = [.. Expected(step).SelectMany(idsOf).Where(other => !IsKnown(other)).Prepend(id).Distinct().Take(MaxPerQuery)];
                 var found = (await runs.SubmittedAsync(ids, cancellationToken)).ToLookup(run => run.RunId);

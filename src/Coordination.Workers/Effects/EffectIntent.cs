@@ -29,7 +29,11 @@ internal sealed record EffectIntent
     public string? RequestHash { get; init; }
 
     public Request Request =>
-        new(IsKept ? RequestKind.Effect : RequestKind.Read, Tool.Id, RequestHash) { Arguments = IsKept ? Args : null };
+        new(IsKept ? RequestKind.Effect : RequestKind.Read, Tool.Id, RequestHash)
+        {
+            Arguments = IsKept ? Args : null,
+            Content = () => Divergence.NodeOf(UntrustedJson.Parse(Args)),
+        };
 
     /// <summary>Numbers the requests that the agent's own code has made for this key in this execution, from 1; 0 for any other request.</summary>
     public int Ordinal { get; init; }

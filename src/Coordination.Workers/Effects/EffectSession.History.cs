@@ -18,6 +18,9 @@ internal sealed partial class EffectSession : IStepCommands
     /// <inheritdoc cref="StepJournal.Policy"/>
     public ReplayPolicy Policy => journal.Policy;
 
+    /// <inheritdoc cref="SchedulerSettings.ChangedPrompts"/>
+    public ChangedPrompts? ChangedPrompts { get; private set; }
+
     /// <summary>Lets the next attempt make the calls again that caused this one to fail.</summary>
     public void RetryAfter(Exception? error)
     {
@@ -101,7 +104,10 @@ internal sealed partial class EffectSession : IStepCommands
 
     Task<T> IStepCommands.OnceAsync<T>(string name, object arguments, Func<Guid, Task<T>> send, CancellationToken cancellationToken)
     {
-        var request = new Request(RequestKind.Command, name, ArgumentHash.Of(arguments, Defaults.SortsSets));
+        var request = new Request(RequestKind.Command, name, ArgumentHash.Of(arguments, Defaults.SortsSets))
+        {
+            Content = () => Divergence.NodeOf(WholeJson.Identifying(arguments)),
+        };
         return OnceAsync(
             request,
             id =>
@@ -165,6 +171,12 @@ internal sealed partial class EffectSession : IStepCommands
 
     private async Task<T> RunAsync<T>(PendingCall call, Func<PendingCall, Task<T>> run)
     {
+        if (WaitInsteadOf(call) is { } wait)
+        {
+            await Suspension.IdleAsync(wait, TimeSpan.Zero, call.Token);
+            throw Suspension.Raise(new SuspendSignal(wait));
+        }
+
         if (call.Request.Key is { } key && Find(key) is { } known)
         {
             replay.Requested(key);
@@ -203,6 +215,9 @@ internal sealed partial class EffectSession : IStepCommands
     private void StartHistory()
     {
         var policy = settings.Policy(this);
+        var entries = HistoryWriter.Read(Resumed).ToList();
+        var startedAt = entries.OfType<Request>().FirstOrDefault()?.StartedAt ?? (Resumed is [var first, ..] ? first.At : ledger.BegunAt);
+        ChangedPrompts = Defaults.OutlinesPrompts && policy.HasHistory ? new ChangedPrompts(this) : null;
         receives = ReceiveCall.AllOf(Resumed).ToDictionary(call => call.Number);
         var scheduler = new StepScheduler(
             new SchedulerSettings
@@ -217,7 +232,13 @@ internal sealed partial class EffectSession : IStepCommands
                 WaitEndsAt = settings.HalfOfTimeout,
                 Stop = settings.Stop,
                 ReportDivergence = ReportDivergence,
+                Warn = Warn,
                 WarnOrRefuse = WarnOrRefuse,
+                ChangedPrompts = ChangedPrompts,
+                // Every language can represent milliseconds.
+                StartedAt = DateTimeOffset.FromUnixTimeMilliseconds(startedAt.ToUnixTimeMilliseconds()),
+                Keep = MayBeKept(policy) ? signal => keptBy.TrySetResult(signal) : null,
+                Blocked = settings.Kept is { } kept ? kept.ReleaseBlocking : null,
                 SortsSets = Defaults.SortsSets,
                 MayHaveActed = request =>
                     request.Kind is not (RequestKind.Effect or RequestKind.Read)
@@ -235,11 +256,16 @@ internal sealed partial class EffectSession : IStepCommands
                 Unrecorded = Unrecorded,
                 HasMessage = request => receives.GetValueOrDefault(request.Number)?.Message is not null,
             },
-            HistoryWriter.Read(Resumed)
+            entries
         );
         journal.Use(scheduler, policy);
         Kept = new Checkpoints(this, journal, policy.OpenCheckpoints());
-        foreach (var model in scheduler.History.Named(RequestKind.Model, JournalKind.ModelName).Where(state => !state.IsWithdrawn))
+        ReserveModelKeys();
+    }
+
+    private void ReserveModelKeys()
+    {
+        foreach (var model in Scheduler.History.Named(RequestKind.Model, JournalKind.ModelName).Where(state => !state.IsWithdrawn))
         {
             ModelKeys.Reserve(model.Request.Key!);
         }

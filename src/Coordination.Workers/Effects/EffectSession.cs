@@ -83,7 +83,7 @@ internal sealed partial class EffectSession
 
     public ModelKeys ModelKeys { get; }
 
-    public LoopState Loops => LazyInitializer.EnsureInitialized(ref field!, () => new(this));
+    public LoopState Loops => LazyInitializer.EnsureInitialized(ref field!, () => new LoopState(this).Load());
 
     public Conversations Conversations => LazyInitializer.EnsureInitialized(ref field!);
 

@@ -105,6 +105,12 @@ internal sealed record SessionSettings
     /// <summary>Set while a check predicts what a worker does with an exported step. It returns what to throw in place of a call or a probe.</summary>
     public Func<EffectIntent, Exception>? InPlaceOfCall { get; init; }
 
+    /// <summary>Set while replays are checked, in a test or under <c>dev</c>.</summary>
+    public KeptExecutions? Kept { get; init; }
+
+    /// <summary>Whether a test suspends the step before each call that follows a new result.</summary>
+    public bool SuspendsAtEveryCall { get; init; }
+
     /// <summary>Null in a test, where no backend limits calls.</summary>
     public BackendAccess? Backends { get; init; }
 

@@ -100,6 +100,7 @@ internal static class AgentInvocation
             throw;
         }
 
+        context.CheckResult(output);
         ReportUnusedAnswers(agent, context, effects?.Failures.Concealed, stop);
         var reply = StepReply.Completed(command, output, effects?.Failures.Missing, effects?.Forgotten, agent.ReportedContract);
         // The host's limits are checked here: if the host refused the reply, the run would wait for it in vain.

@@ -30,7 +30,8 @@ internal sealed partial class AttemptRunner(
     WorkerOptions options,
     IServiceProvider services,
     TimeProvider time,
-    ILogger<AttemptRunner> logger
+    ILogger<AttemptRunner> logger,
+    KeptExecutions? kept = null
 )
 {
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(2);
@@ -42,6 +43,11 @@ internal sealed partial class AttemptRunner(
     public void Start(AgentRegistration agent, StepClaim claim, bool isAhead = false)
     {
         claim = claim with { AgentOwner = agent.Options.Owner };
+        if (kept is not null && claim.Command is ExecuteCommand step)
+        {
+            claim = claim with { Command = step with { Answers = new LaterAnswers(step.Answers) } };
+        }
+
         // The time for which stops paused the attempt extends its run's deadline, and so can a held step.
         if (claim.Envelope.Deadline is { } deadline)
         {
@@ -243,15 +249,17 @@ internal sealed partial class AttemptRunner(
                 command is ExecuteCommand ? feed : null,
                 session,
                 () => attempt.Cause,
-                command.FencingToken is null ? null : token => claims.DrawTokenAsync(claim, token),
+                command.FencingToken is null
+                    ? null
+                    : token => session.IsDetached ? Task.FromResult<long?>(null) : claims.DrawTokenAsync(claim, token),
                 command is ExecuteCommand && TurnContract.IsTurn(command.Contract) ? token => LoadTurnAsync(claim, database, token) : null,
                 attempt.Stopped
             )
         );
         _ = StopIfSuspensionIsIgnoredAsync(attempt, session);
-        if (await EndsInTimeAsync(execution, attempt.Stopped))
+        if (await EndsInTimeAsync(kept is null ? execution : Task.WhenAny(execution, session.KeptBy), attempt.Stopped))
         {
-            return (await execution, Task.CompletedTask);
+            return (await (kept is null ? execution : CheckedAsync(kept, attempt, session, execution)), Task.CompletedTask);
         }
 
         logger.AgentIgnoresToken(agent.Type, claim.Command.StepId, claim.Command.RunId, attempt.Cause);

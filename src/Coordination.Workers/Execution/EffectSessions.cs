@@ -27,7 +27,8 @@ internal sealed class EffectSessions(
     Func<double> jitter,
     ILoggerFactory loggers,
     StrictChecks? strictChecks = null,
-    ReleaseDefaults? defaults = null
+    ReleaseDefaults? defaults = null,
+    KeptExecutions? kept = null
 )
 {
     private readonly QuietTimes quietTimes = new();
@@ -92,6 +93,8 @@ internal sealed class EffectSessions(
                 CleanedUpBy = claim.Command is ExecuteCommand && attempt.Agent.Adapter.CleansUp ? attempt.Agent.Contract : null,
                 UndoesEffects = attempt.Agent.Adapter.Undoes,
                 LoadStepJournal = token => records.LoadAsync(compensating: false, token),
+                Kept = kept,
+                SuspendsAtEveryCall = options.SuspendsAtEveryCall,
                 Gates = [budget],
                 Spending = budget,
                 Backends = new BackendAccess(backends, backendMetrics, claim.Id, attempt.Agent.Slots),

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
 
-/// <summary>Prepares the context of an attempt, runs its agent once, and returns the outcome. It never throws and knows nothing of claims.</summary>
+/// <summary>Prepares the context of an attempt, runs its agent once, and returns the outcome. It knows nothing of claims, and only a kept execution throws.</summary>
 internal sealed class StepExecutor(
     IServiceProvider services,
     RunClient runs,
@@ -127,6 +127,11 @@ internal sealed class StepExecutor(
             var reply = await AgentInvocation.RunAsync(agent, command, context, effects, scope.ServiceProvider, stop);
             // The agent may have caught the failure of a disposed service.
             return services.IsDisposed() ? new AttemptOutcome.Fenced() : new AttemptOutcome.Reply(reply);
+        }
+        catch (Exception) when (effects is { IsDetached: true })
+        {
+            // The attempt has ended long ago, so this is no failure of it.
+            throw;
         }
         catch (Exception) when (services.IsDisposed())
         {

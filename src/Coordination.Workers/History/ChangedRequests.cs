@@ -4,10 +4,12 @@ using Position = (int After, Coordination.Workers.RequestKind Kind, string Name,
 namespace Coordination.Workers;
 
 /// <summary>Matches the reads and prompts whose arguments have changed with the recorded ones at their positions. Pure, and not thread safe.</summary>
-internal sealed class ChangedRequests
+internal sealed class ChangedRequests(Func<RequestState, bool> isAvailable)
 {
-    private readonly Func<RequestState, bool> isAvailable;
     private readonly Dictionary<Position, Queue<RequestState>> byPosition = [];
+
+    /// <summary>The prompts that have an outline, matched or not, by position and <see cref="StoredOutline.WithoutInstructions"/>.</summary>
+    private readonly Dictionary<(Position, string), List<RequestState>> byOutline = [];
 
     /// <summary>The numbers of the recorded prompts that were matched, by the identity of the changed one.</summary>
     private readonly Dictionary<Identity, List<int>> kept = [];
@@ -15,17 +17,45 @@ internal sealed class ChangedRequests
     /// <summary>The reads without a result whose positions changed reads have taken.</summary>
     private readonly HashSet<RequestState> replaced = [];
 
-    public ChangedRequests(IEnumerable<RequestState> recorded, Func<RequestState, bool> isAvailable)
+    /// <summary>Adds recorded requests, oldest first.</summary>
+    public void Add(IEnumerable<RequestState> recorded)
     {
-        this.isAvailable = isAvailable;
         foreach (var state in recorded.Where(state => state.Request.Kind is RequestKind.Read or RequestKind.Model))
         {
-            byPosition.GetOrAdd(PositionOf(state.Request, state.Request.After)).Enqueue(state);
-            if (state.Request.AfterCheckpoint is { } checkpoint)
+            foreach (var position in PositionsOf(state.Request, state.Request.AfterCheckpoint))
             {
-                byPosition.GetOrAdd(PositionOf(state.Request, checkpoint)).Enqueue(state);
+                byPosition.GetOrAdd(position).Enqueue(state);
+                if (state.Request.Outline is { } outline)
+                {
+                    byOutline.GetOrAdd((position, outline.WithoutInstructions)).Add(state);
+                }
             }
         }
+    }
+
+    /// <summary>Returns the recorded prompt whose answer fits the request, if no other call at that position can be meant.</summary>
+    /// <param name="request">The changed prompt.</param>
+    /// <param name="checkpoint">The checkpoint at which its flow has just continued.</param>
+    /// <param name="prompts">Judges the changes.</param>
+    /// <param name="unanswered">The first similar call, if none has an answer. Left in the history, it would make every later replay ambiguous.</param>
+    public RequestState? TakeSimilar(Request request, int? checkpoint, ChangedPrompts prompts, out RequestState? unanswered)
+    {
+        var related = PositionsOf(request, checkpoint)
+            .SelectMany(position => byOutline.GetValueOrDefault((position, request.Prompt!.Value.WithoutInstructions)) ?? [])
+            .Distinct()
+            .Where(state => !state.IsWithdrawn);
+        var similar = prompts.Similar(request, related);
+        unanswered = similar.Exists(prompts.HasAnswer) ? null : similar.Find(state => isAvailable(state));
+
+        // Equal recorded prompts take their answers in order, as they do when nothing has changed.
+        var found = similar.DistinctBy(state => state.Request.Hash).Count() == 1 ? similar.Find(state => isAvailable(state)) : null;
+        if (found is null || !prompts.MayKeep(found, request))
+        {
+            return null;
+        }
+
+        kept.GetOrAdd(request.Identity).Add(found.Number);
+        return found;
     }
 
     /// <summary>Returns the recorded request whose position the request takes, if only one can be meant.</summary>
@@ -61,6 +91,11 @@ internal sealed class ChangedRequests
     public int[]? TakeEqualTo(Request request) => kept.Remove(request.Identity, out var numbers) ? [.. numbers] : null;
 
     private static Position PositionOf(Request request, int after) => (after, request.Kind, request.Name, request.Branch);
+
+    private static Position[] PositionsOf(Request request, int? checkpoint) =>
+        checkpoint is { } other && other != request.After
+            ? [PositionOf(request, request.After), PositionOf(request, other)]
+            : [PositionOf(request, request.After)];
 
     /// <summary>Returns the first two candidates that follow a request.</summary>
     private IEnumerable<RequestState> At(Request request, int? after)

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Coordination.Contracts.V1;
 
@@ -34,7 +35,7 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
     /// <summary>The position at which the flow has left its recorded path; null if it has not. Strict replay does not set it.</summary>
     public int? Origin { get; init; }
 
-    /// <summary>The recorded request of that path whose position this one takes.</summary>
+    /// <summary>The recorded request of that path whose position this one takes, or a similar prompt that has got no answer.</summary>
     public int? Replaces { get; init; }
 
     /// <summary>The key of the effect whose call made the request; null for the agent's own code.</summary>
@@ -75,6 +76,18 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
 
     /// <summary>The arguments of an effect, to show them when the step is held. The history does not store them.</summary>
     internal byte[]? Arguments { get; init; }
+
+    /// <summary>Returns the arguments, the prompt, the input or the question. Only <see cref="RequestState.Content"/> outlives the call.</summary>
+    internal Func<JsonNode?>? Content { get; init; }
+
+    /// <summary>The parts of a prompt that the code is requesting, under defaults that record them.</summary>
+    internal Lazy<PromptOutline>? Prompt { get; init; }
+
+    /// <summary>What the history keeps of <see cref="Prompt"/>.</summary>
+    public StoredOutline? Outline { get; init; }
+
+    /// <summary>For the step's first request, its <see cref="AgentContext.StartedAt"/>.</summary>
+    public DateTimeOffset? StartedAt { get; init; }
 
     /// <summary>Positive if the flow had awaited something other than the context: an upper bound on how long that took.</summary>
     public int LagMs { get; init; }

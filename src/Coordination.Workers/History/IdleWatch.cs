@@ -22,12 +22,15 @@ internal sealed class IdleWatch(StepScheduler step)
 
     public TimeSpan QuietTime { get; set; } = QuietTimes.Shortest;
 
+    /// <summary>The waits with which it has suspended the step.</summary>
+    public IReadOnlyList<Wait> Waits { get; private set; } = [];
+
     private SchedulerSettings Settings => step.Settings;
 
     public void Check()
     {
         List<(ScopeScheduler Scope, PendingCall Call)> waiting = [];
-        if (Settings.Suspension.IsRaised)
+        if (Settings.Suspension.IsRaised || step.Root.IsKept)
         {
             return;
         }
@@ -159,11 +162,20 @@ internal sealed class IdleWatch(StepScheduler step)
 
     private void Suspend(List<Wait> waits, bool isIdle = true)
     {
+        Waits = waits;
+        var signals = SignalsOf(waits, isIdle);
+        if (!(isIdle && step.Root.TryKeep(signals)))
+        {
+            Settings.Suspension.RaiseAll(signals);
+        }
+    }
+
+    private Exception[] SignalsOf(List<Wait> waits, bool isIdle)
+    {
         if (waits.OfType<Wait.Answer>().MaxBy(wait => wait.Rank) is not { Question: var asked })
         {
             // The first signal names what wakes the step, and only a stop or a budget needs that.
-            Settings.Suspension.RaiseAll(waits.OrderBy(wait => (wait.Key is null, wait.IsAwaited)).Select(wait => new SuspendSignal(wait)));
-            return;
+            return [.. waits.OrderBy(wait => (wait.Key is null, wait.IsAwaited)).Select(wait => new SuspendSignal(wait))];
         }
 
         var poll = Backoff.After(Math.Min(Settings.Command.Attempt - 1, 30), PollInterval.First, PollInterval.Longest);
@@ -171,7 +183,7 @@ internal sealed class IdleWatch(StepScheduler step)
             .Select(wait => wait.EndsAt - Settings.Now())
             .Append(!isIdle || waits.Exists(wait => wait is not (Wait.Timed or Wait.Answer)) ? poll : null);
         (question, asked.ResumeAfter) = (asked, ends.Min());
-        Settings.Suspension.RaiseAll([asked]);
+        return [asked];
     }
 
     private async Task CheckAgainAsync(TimeSpan due)

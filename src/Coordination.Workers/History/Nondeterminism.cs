@@ -49,11 +49,54 @@ internal sealed record Nondeterminism(string Subject, string Description, params
     /// <param name="actual">What the replay requests instead, if anything.</param>
     /// <param name="ending">What the agent did, if it requests nothing.</param>
     /// <param name="required">The recorded requests without which the step must not go on.</param>
-    public static Nondeterminism Of(Request expected, Request? actual, string ending, IReadOnlyList<Request> required) =>
-        Mismatch(expected, actual, ending, required) with
+    /// <param name="prompt">How the two differ, if they are prompts with outlines.</param>
+    public static Nondeterminism Of(
+        Request expected,
+        Request? actual,
+        string ending,
+        IReadOnlyList<Request> required,
+        PromptChange? prompt = null
+    ) =>
+        Mismatch(expected, actual, ending, required, prompt) with
         {
-            Redacted = Mismatch(Redact(expected), actual is null ? null : Redact(actual), ending, [.. required.Select(Redact)]).Description,
+            Redacted = Mismatch(
+                Redact(expected),
+                actual is null ? null : Redact(actual),
+                ending,
+                [.. required.Select(Redact)],
+                prompt?.Redacted
+            ).Description,
         };
+
+    /// <summary>For an act, a question or a result with a value that the prompt of a kept answer did not have when the model answered it.</summary>
+    /// <param name="prompt">The number of that prompt's request.</param>
+    /// <param name="use">The new request; null for the step's result.</param>
+    /// <param name="kind">What has changed, such as "date".</param>
+    /// <param name="value">The new value.</param>
+    public static Nondeterminism OfKeptAnswer(int prompt, Request? use, string kind, string value)
+    {
+        return new(
+            $"kept-{prompt}-{Digest.Of($"{use?.Kind} {use?.Name}")}",
+            TextOf(use, $"the new one, {Text.Bounded(value, 100)}"),
+            (Continue, "the step goes on with the recorded answer and the new value")
+        )
+        {
+            Remedy = "the earlier prompt",
+            Redacted = TextOf(use is null ? null : Redact(use), "the new one"),
+        };
+
+        string TextOf(Request? request, string changed) =>
+            $"The prompt of request {prompt} has another {kind} than the one that the model has answered, "
+            + $"and {(request is null ? "the step's result" : Describe(request))} now has {changed}. "
+            + "The recorded answer was not about that value. Take it from the input, a read or the step's start time.";
+    }
+
+    public static Nondeterminism OfRivalPrompts(int prompt) =>
+        new(
+            $"rival-{prompt}",
+            $"The prompt of request {prompt} has changed, and the agent now makes two calls that may be it, so its recorded answer belongs to neither for certain.",
+            (Continue, "the first of them gets the recorded answer, and the model is asked for the other")
+        );
 
     /// <summary>Adds the likely cause for a step whose flows may have got each other's values.</summary>
     public Nondeterminism OfUnnamedBranches()
@@ -71,12 +114,19 @@ internal sealed record Nondeterminism(string Subject, string Description, params
         params (string Answer, string Consequence)[] waysOut
     ) => new(subject, text(Describe), waysOut) { Redacted = text(request => Describe(Redact(request))) };
 
-    private static Nondeterminism Mismatch(Request expected, Request? actual, string ending, IReadOnlyList<Request> required)
+    private static Nondeterminism Mismatch(
+        Request expected,
+        Request? actual,
+        string ending,
+        IReadOnlyList<Request> required,
+        PromptChange? prompt
+    )
     {
         var now =
             actual is null ? ending
             : (actual.Kind, actual.Name) != (expected.Kind, expected.Name) ? $"requests {Describe(actual)}"
             : actual.Hash == expected.Hash && actual.Model == expected.Model ? "requests it in another branch"
+            : prompt is not null ? $"requests it with another prompt: {prompt.Summary}"
             : $"requests it with {ChangeOf(expected.Kind)}{ArgumentsOf(actual)}";
         var more = required.Count > MaxListed ? $" and {required.Count - MaxListed} more" : "";
         (string, string)[] keep = expected.Kind is RequestKind.Model or RequestKind.Read
@@ -87,7 +137,7 @@ internal sealed record Nondeterminism(string Subject, string Description, params
             (actual?.Kind == RequestKind.Read || expected.Kind == RequestKind.Read)
             && (actual?.Kind, actual?.Name) != (expected.Kind, expected.Name)
                 ? " If a cache decides whether the agent makes a read, move the cache into the read's function, so that the journal has the value."
-                : "";
+                : prompt?.Cause;
         return new(
             Digest.Of(string.Join(',', required.Select(request => $"{request.Number}"))),
             $"Request {expected.Number} was {Describe(expected)}, and the agent now {now}. "
@@ -181,7 +231,7 @@ internal sealed record Nondeterminism(string Subject, string Description, params
             _ => "other arguments",
         };
 
-    private static string Describe(Request request) =>
+    public static string Describe(Request request) =>
         request.Kind switch
         {
             RequestKind.Value => $"a value of {request.Name}",

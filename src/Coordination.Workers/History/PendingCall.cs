@@ -18,14 +18,14 @@ internal abstract class PendingCall(RequestState entry, CancellationToken token)
 {
     public const string TimeLimitName = "limit";
 
-    public RequestState Entry => entry;
-    public Request Request => entry.Request;
+    public RequestState Entry { get; private set; } = entry;
+    public Request Request => Entry.Request;
 
     /// <summary>The completion that the call replays; null for a live call.</summary>
-    public Completion? Recorded { get; } = entry.Completion;
+    public Completion? Recorded { get; private set; } = entry.Completion;
 
     /// <summary>Whether the history had the request before this execution made it.</summary>
-    public bool IsKnown { get; init; }
+    public bool IsKnown { get; set; }
 
     public CancellationToken CallerToken => token;
 
@@ -68,6 +68,17 @@ internal abstract class PendingCall(RequestState entry, CancellationToken token)
 
     /// <summary>The caller's ambient state: its trace, its effect and its tool call.</summary>
     public ExecutionContext? Context { get; } = ExecutionContext.Capture();
+
+    /// <summary>Makes the open call of a kept execution a recorded one, after the history has grown. A prompt with a later time may have replaced it.</summary>
+    public void Rewind()
+    {
+        while (Entry is { IsWithdrawn: true, ReplacedBy: { } successor })
+        {
+            Entry = successor;
+        }
+
+        (Recorded, IsKnown, Waiting, Error, Value, At) = (Entry.Completion, true, null, null, null, null);
+    }
 
     /// <summary>Produces the result, and keeps it for <see cref="Deliver"/>.</summary>
     public abstract Task RunAsync();

@@ -8,8 +8,9 @@ namespace Coordination.Workers;
 /// </summary>
 internal class RequestMatcher
 {
-    private readonly List<RequestState> recorded;
-    private readonly HashSet<RequestState> unmatched;
+    private readonly StepScheduler step;
+    private readonly List<RequestState> recorded = [];
+    private readonly HashSet<RequestState> unmatched = [];
     private readonly Dictionary<(int After, Identity), Queue<RequestState>> byPlace = [];
     private readonly Dictionary<Identity, Queue<RequestState>> byIdentity = [];
 
@@ -30,37 +31,18 @@ internal class RequestMatcher
 
     /// <summary>For each changed request, the earlier forms whose results it has got.</summary>
     private readonly Dictionary<Identity, HashSet<Identity>> earlierForms = [];
-    private ChangedRequests? changed;
+    private readonly ChangedRequests changed;
+
+    /// <summary>The recorded prompt without an answer whose place the latest request takes.</summary>
+    private RequestState? superseded;
 
     public RequestMatcher(StepScheduler step, string? scope)
     {
         keepsAnswers = Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.KeepAnswers);
         ignoresSkipped = Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.Continue, Nondeterminism.CheckpointSubject);
-        recorded = [.. step.History.InScope(scope).Where(state => !state.IsWithdrawn)];
-        unmatched = [.. recorded];
-        keepsModelAnswers = step.Settings.KeepsModelAnswers;
-        foreach (var state in recorded)
-        {
-            foreach (var number in state.Request.KeptEquals ?? [])
-            {
-                var kept = step.History.Find(number)!;
-                keptEarlier.Add(kept);
-                earlierForms.GetOrAdd(state.Request.Identity).Add(kept.Request.Identity);
-                Index(kept, state.Request.Identity);
-            }
-
-            Index(state, state.Request.Identity);
-        }
-
-        void Index(RequestState state, Identity identity)
-        {
-            byPlace.GetOrAdd((state.Request.After, identity)).Enqueue(state);
-            byIdentity.GetOrAdd(identity).Enqueue(state);
-            if (state.Request.AfterCheckpoint is { } checkpoint)
-            {
-                byPlace.GetOrAdd((checkpoint, identity)).Enqueue(state);
-            }
-        }
+        (this.step, keepsModelAnswers) = (step, step.Settings.KeepsModelAnswers);
+        changed = new ChangedRequests(state => unmatched.Contains(state) && !state.IsWithdrawn && MayBeKept(state));
+        Add([.. step.History.InScope(scope).Where(state => !state.IsWithdrawn)]);
     }
 
     public IReadOnlyList<RequestState> Recorded => recorded;
@@ -84,7 +66,40 @@ internal class RequestMatcher
     public int? CheckpointAt(int place) => skips.GetValueOrDefault(place)?.Checkpoint.Number;
 
     /// <inheritdoc cref="ChangedRequests.TakeEqualTo"/>
-    public int[]? TakeKeptEquals(Request request) => changed?.TakeEqualTo(request);
+    public int[]? TakeKeptEquals(Request request) => changed.TakeEqualTo(request);
+
+    /// <inheritdoc cref="superseded"/>
+    public RequestState? TakeSuperseded() => Interlocked.Exchange(ref superseded, null);
+
+    /// <summary>Adds recorded requests, oldest first.</summary>
+    public void Add(List<RequestState> states)
+    {
+        recorded.AddRange(states);
+        unmatched.UnionWith(states);
+        changed.Add(states);
+        foreach (var state in states)
+        {
+            foreach (var number in state.Request.KeptEquals ?? [])
+            {
+                var kept = step.History.Find(number)!;
+                keptEarlier.Add(kept);
+                earlierForms.GetOrAdd(state.Request.Identity).Add(kept.Request.Identity);
+                Index(kept, state.Request.Identity);
+            }
+
+            Index(state, state.Request.Identity);
+        }
+
+        void Index(RequestState state, Identity identity)
+        {
+            byPlace.GetOrAdd((state.Request.After, identity)).Enqueue(state);
+            byIdentity.GetOrAdd(identity).Enqueue(state);
+            if (state.Request.AfterCheckpoint is { } checkpoint)
+            {
+                byPlace.GetOrAdd((checkpoint, identity)).Enqueue(state);
+            }
+        }
+    }
 
     public bool IsUnmatched(RequestState state) => unmatched.Contains(state);
 
@@ -121,6 +136,11 @@ internal class RequestMatcher
         if (skip?.Leave(request, found, unmatched) is { } ambiguous)
         {
             Ambiguity ??= (skip.Checkpoint.Name, ambiguous);
+        }
+
+        if (found is not null && request.IsPrompt && found.Request.Hash != request.Hash)
+        {
+            NoteKeptAnswer(found, request);
         }
 
         unmatched.Remove(found!);
@@ -253,15 +273,38 @@ internal class RequestMatcher
         return forms.Contains(request.Identity);
     }
 
-    /// <summary>Returns the recorded request whose result a changed read or prompt gets, if a person or the agent's option allows that.</summary>
+    /// <summary>Returns the recorded request whose result a changed read or prompt gets, if the defaults, a person or the agent's option allow that.</summary>
     private RequestState? Changed(Request request)
     {
-        if (unmatched.Count == 0 || !(keepsAnswers || (keepsModelAnswers && request.IsPrompt)))
+        if (unmatched.Count == 0)
         {
             return null;
         }
 
-        changed ??= new ChangedRequests(recorded, state => unmatched.Contains(state) && !state.IsWithdrawn && MayBeKept(state));
-        return changed.Take(request, CheckpointAt(request.After), inAnyForm: keepsAnswers);
+        var checkpoint = CheckpointAt(request.After);
+        if (keepsAnswers || (keepsModelAnswers && request.IsPrompt))
+        {
+            return changed.Take(request, checkpoint, inAnyForm: keepsAnswers);
+        }
+
+        return request.Prompt is null ? null : changed.TakeSimilar(request, checkpoint, step.Settings.ChangedPrompts!, out superseded);
+    }
+
+    /// <summary>Notes that a prompt gets the answer to another one. A person who has decided that needs no mark.</summary>
+    private void NoteKeptAnswer(RequestState found, Request request)
+    {
+        if (keepsAnswers)
+        {
+            return;
+        }
+
+        if (keepsModelAnswers)
+        {
+            step.Settings.Warn($"The prompt of request {found.Number} has changed, and the agent's option has kept its recorded answer.");
+        }
+        else
+        {
+            step.Settings.ChangedPrompts?.NoteKept(found, request);
+        }
     }
 }

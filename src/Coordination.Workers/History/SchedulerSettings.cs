@@ -18,7 +18,7 @@ internal sealed record SchedulerSettings
     public required Func<DateTimeOffset> Now { get; init; }
 
     /// <summary>When the scheduler stops waiting for a replay, so that the step is held before its attempt times out.</summary>
-    public required DateTimeOffset? WaitEndsAt { get; init; }
+    public required DateTimeOffset? WaitEndsAt { get; set; }
     public required CancellationToken Stop { get; init; }
 
     /// <summary>Makes the replay of a scope, by the step's policy.</summary>
@@ -30,10 +30,25 @@ internal sealed record SchedulerSettings
     /// <inheritdoc cref="AgentOptions.KeepModelAnswers"/>
     public bool KeepsModelAnswers { get; init; }
 
+    /// <summary>Null unless the step's defaults record the outlines of prompts.</summary>
+    public ChangedPrompts? ChangedPrompts { get; init; }
+
+    /// <inheritdoc cref="AgentContext.StartedAt"/>
+    public DateTimeOffset StartedAt { get; init; }
+
+    /// <summary>Set while replays are checked: takes the signal of a suspension, which the code then does not get.</summary>
+    public Action<Exception>? Keep { get; init; }
+
+    /// <summary>Set while replays are checked: hears that the code has long awaited something else, such as a lock that a kept execution holds.</summary>
+    public Action? Blocked { get; init; }
+
     public bool LogEffectValues { get; init; }
 
     /// <summary>Logs a difference with which the step goes on, and marks the run.</summary>
     public required Action<string> ReportDivergence { get; init; }
+
+    /// <summary>Logs a problem once, and marks the run.</summary>
+    public required Action<string> Warn { get; init; }
 
     /// <summary>Logs a problem that a correct program can also cause, and marks the run. Under strict checks it throws.</summary>
     public required Action<CheckProblem> WarnOrRefuse { get; init; }

@@ -24,9 +24,7 @@ internal class ScopeReplay
     public ScopeReplay(StepScheduler step, RequestMatcher matcher)
     {
         (this.step, Matcher) = (step, matcher);
-        ordered = new(
-            Matcher.Recorded.Where(state => state is { Completion: not null, IsUnordered: false }).OrderBy(state => state.Position)
-        );
+        ordered = new(Matcher.Recorded.Where(IsOrdered).OrderBy(state => state.Position));
         undelivered = [.. ordered];
         expected = [.. Matcher.Recorded.Where(IsExpected)];
         IsOver = Matcher.Recorded.Count == 0;
@@ -59,6 +57,15 @@ internal class ScopeReplay
     /// <summary>Whether a replay that goes on without a question or a use of a shared record withdraws it at once.</summary>
     protected virtual bool WithdrawsLeftOut => true;
 
+    /// <summary>
+    /// Whether a checked replay has made a new request, and none of the missing ones followed an unrecorded await. The code is then unchanged, so waiting
+    /// would only slow the test down.
+    /// </summary>
+    private bool HasLeftCheckedPath =>
+        step.Settings.Blocked is not null
+        && staged.Exists(entry => entry is Request { IsAwaited: true, IsPrompt: false, LagMs: 0 })
+        && Lag == TimeSpan.Zero;
+
     private RequestState? Head
     {
         get
@@ -70,6 +77,21 @@ internal class ScopeReplay
 
             return ordered.TryPeek(out var next) ? next : null;
         }
+    }
+
+    /// <summary>Begins the replay again for a kept execution, with its open requests and those of later executions.</summary>
+    public void Extend(HashSet<RequestState> open, List<RequestState> later)
+    {
+        later = later.FindAll(state => !state.IsWithdrawn && !open.Contains(state));
+        Matcher.Add(later);
+        foreach (var state in open.Concat(later).Where(IsOrdered).OrderBy(state => state.Position))
+        {
+            ordered.Enqueue(state);
+            undelivered.Add(state);
+        }
+
+        expected.UnionWith(later.Where(IsExpected));
+        IsOver = false;
     }
 
     public RequestState? Match(Request request)
@@ -95,7 +117,7 @@ internal class ScopeReplay
 
     /// <summary>Whether a replay that has been quiet for this long may still make the next recorded request.</summary>
     public virtual bool MayCatchUp(TimeSpan quiet) =>
-        quiet < step.Settings.Replay.MaxWait || quiet - step.Settings.Replay.MaxWait < Lag * 2;
+        (quiet < step.Settings.Replay.MaxWait || quiet - step.Settings.Replay.MaxWait < Lag * 2) && !HasLeftCheckedPath;
 
     /// <summary>Whether a live call may start after the replay.</summary>
     public virtual bool MayStart(PendingCall call) => true;
@@ -258,7 +280,8 @@ internal class ScopeReplay
         var newActs = added.Where(request => request.IsAct).Select(request => request.Name).ToHashSet(StringComparer.Ordinal);
         var lastTimer = missing.FindLast(state => state.Request.Kind is RequestKind.Sleep or RequestKind.Message)?.Number ?? 0;
         var held = missing.FindAll(state => state.IsRequired);
-        var required = held.Count > 0 ? held : missing.FindAll(state => IsRequired(state, newActs, lastTimer));
+        var required =
+            held.Count > 0 ? held : missing.FindAll(state => IsRequired(state, newActs, lastTimer) || IsRemembered(state, added));
         if (!step.Settings.IsOffline && required.Count > 0)
         {
             var first = missing.Find(state => state.Completion is not null || expected.Contains(state))!.Request;
@@ -300,11 +323,14 @@ internal class ScopeReplay
             first,
             actual,
             ending,
-            required.ConvertAll(state => state.Request with { Arguments = step.Settings.ArgumentsOf(state.Request) })
+            required.ConvertAll(state => state.Request with { Arguments = step.Settings.ArgumentsOf(state.Request) }),
+            step.Settings.ChangedPrompts?.Between(first, actual)
         );
 
     protected bool IsAccepted(Nondeterminism difference) =>
         Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.Continue, difference.Subject);
+
+    private static bool IsOrdered(RequestState state) => state is { Completion: not null, IsUnordered: false };
 
     /// <summary>A wait that follows an unrecorded await is expected too, because its event may precede that of a wait which is requested sooner.</summary>
     private bool IsExpected(RequestState state) =>
@@ -339,6 +365,11 @@ internal class ScopeReplay
             { IsAct: true, Name: var name } => !state.FollowsRetry || newActs.Contains(name),
             var request => step.Settings.HasMessage(request) && !state.FollowsRetry,
         };
+
+    /// <summary>A prompt that repeats what an earlier execution has sent would grow in every replay, and have the model and a person asked again.</summary>
+    private bool IsRemembered(RequestState state, List<Request> added) =>
+        state is { Request.IsPrompt: true, Completion: not null, FollowsRetry: false }
+        && added.Exists(request => step.Settings.ChangedPrompts?.Outlines.ShowMemory(state.Request, request) is true);
 
     private bool IsAnswered(RequestState state) =>
         state.Request is { Kind: RequestKind.Question, Key: { } id } && step.Settings.Answers.ContainsKey(id);

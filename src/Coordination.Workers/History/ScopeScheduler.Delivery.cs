@@ -28,6 +28,9 @@ internal sealed partial class ScopeScheduler
     /// <summary>The number of results that the scope's code has got. The caller holds the lock.</summary>
     public int Deliveries => deliveredAt.Count;
 
+    /// <summary>Whether the scope's code has got a result that no earlier execution had. The caller holds the lock.</summary>
+    public bool HasNewResult { get; private set; }
+
     /// <summary>Whether the scope's code is executing, as opposed to awaiting or blocking on something.</summary>
     public bool IsBusy => IsThreadBusy || Volatile.Read(ref heldActivations) > 0;
 
@@ -138,9 +141,14 @@ internal sealed partial class ScopeScheduler
 
     private Action? Next()
     {
+        if (IsKept && !IsUnwinding)
+        {
+            return Park();
+        }
+
         if (open.Count == 0 && !hasReturned)
         {
-            return null;
+            return AwaitCode();
         }
 
         if (IsBusy)
@@ -204,7 +212,8 @@ internal sealed partial class ScopeScheduler
     {
         if (Replay.MayCatchUp(Step.Elapsed - ActiveAt) && !(Settings.Now() > Settings.WaitEndsAt))
         {
-            return Poll();
+            // Code that has returned, or has requested a call without a recorded result, is on another path and not blocked.
+            return (hasReturned || unstarted.Exists(call => !call.IsKnown || !call.Request.IsWait) ? null : AwaitCode()) ?? Poll();
         }
 
         var ending =
@@ -316,6 +325,8 @@ internal sealed partial class ScopeScheduler
         {
             Replay.Append(call.Recorded ?? CompletionOf(call));
         }
+
+        HasNewResult |= call.HasCalled || (call.Recorded is null && call.Request.IsWait);
 
         if (call.Error is not null)
         {

@@ -179,14 +179,22 @@ internal sealed partial class ScopeScheduler
     private static bool IsAbandoned(PendingCall call) =>
         call is { Waiting.Wait.IsAwaited: true } or { Waiting.Wait: Wait.Timed, Request.Kind: RequestKind.Read or RequestKind.Model };
 
+    private void RefuseReservation(PendingCall call, Func<Exception> refusal)
+    {
+        if (call.Reservation is { } reservation)
+        {
+            SetState(call, CallState.Running);
+            call.Reservation = null;
+            reservation.SetException(refusal());
+        }
+    }
+
     /// <summary>Ends the calls that are not in flight, and records nothing. A replay delivers their outcomes as new events.</summary>
     private Action? Unwind()
     {
-        foreach (var call in open.Where(call => call.Reservation is not null))
+        foreach (var call in open)
         {
-            SetState(call, CallState.Running);
-            call.Reservation!.SetException(Refusal());
-            call.Reservation = null;
+            RefuseReservation(call, Refusal);
         }
 
         var ended = open.Where(call => call.State is CallState.Queued or CallState.Ready).ToList();

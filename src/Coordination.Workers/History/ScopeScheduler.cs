@@ -66,6 +66,8 @@ internal sealed partial class ScopeScheduler
     /// <param name="allocate">Adds the key or the value to a new request.</param>
     public RequestState Take(Flow flow, Request request, Func<Request, Request>? allocate)
     {
+        // A kept execution that makes a request was not idle, so it unwinds as in production.
+        StopKeeping();
         request = InFlow(flow, request);
         var recorded = Replay.Match(request);
         if (!IsUnwinding && Replay.Supersedes(request, recorded, out var difference))
@@ -74,8 +76,14 @@ internal sealed partial class ScopeScheduler
         }
         else if (recorded is not null)
         {
+            recorded.Content = Settings.Keep is null ? null : request.Content;
             Step.Repeated?.Invoke(recorded);
             return recorded;
+        }
+
+        if (!IsUnwinding)
+        {
+            Hold(Settings.ChangedPrompts?.Objection(request));
         }
 
         if (!IsUnwinding && Replay.Matcher.Ambiguity is var (checkpoint, skipped))
@@ -83,8 +91,12 @@ internal sealed partial class ScopeScheduler
             Hold(Replay.AfterCheckpoint(checkpoint, skipped));
         }
 
+        var (content, prompt) = (request.Content, request.Prompt);
         request = Replay.Locate(request) with
         {
+            Content = null,
+            Prompt = null,
+            StartedAt = Step.History.LastNumber == 0 ? Settings.StartedAt : null,
             Number = Step.History.LastNumber + 1,
             AfterCheckpoint = Replay.Matcher.CheckpointAt(flow.After),
             KeptEquals = Replay.Matcher.TakeKeptEquals(request),
@@ -95,8 +107,21 @@ internal sealed partial class ScopeScheduler
             return new RequestState(request with { Number = 0 }, []);
         }
 
-        Replay.Append(request);
-        return Step.History.Find(request.Number)!;
+        if (Replay.Matcher.TakeSuperseded() is { } superseded)
+        {
+            Replay.Amend(AmendmentKind.Withdrawn, [superseded]);
+            request = request with { Replaces = superseded.Number };
+        }
+
+        Replay.Append(
+            request with
+            {
+                Outline = prompt is null ? null : Settings.ChangedPrompts!.Outlines.Add(request.Number, prompt.Value, Replay.IsOver),
+            }
+        );
+        var added = Step.History.Find(request.Number)!;
+        added.Content = Replay.IsOver && Settings.Keep is null ? null : content;
+        return added;
     }
 
     /// <summary>Returns the request with its position. The caller holds the lock.</summary>

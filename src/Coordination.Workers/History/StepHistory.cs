@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Nodes;
 
 namespace Coordination.Workers;
 
@@ -11,6 +12,9 @@ internal sealed class RequestState(Request request, ImmutableHashSet<int> checkp
     /// <summary>The calls of <c>Kept</c> that precede the request in its flow.</summary>
     public ImmutableHashSet<int> CheckpointReads => checkpointReads;
     public Completion? Completion { get; set; }
+
+    /// <summary>What this execution has requested. It is set only where a hold or a check may have to show it.</summary>
+    public Func<JsonNode?>? Content { get; set; }
 
     /// <summary>Orders the completions of the step.</summary>
     public int Position { get; set; }

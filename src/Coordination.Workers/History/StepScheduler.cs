@@ -17,24 +17,7 @@ internal sealed class StepScheduler
     public StepScheduler(SchedulerSettings settings, IEnumerable<HistoryEntry> recorded)
     {
         (Settings, startedAt) = (settings, settings.Time.GetTimestamp());
-        foreach (var entry in recorded)
-        {
-            History.Apply(entry);
-            TurnState ??= entry as TurnState;
-            if (entry is CallText text)
-            {
-                earlierText.GetOrAdd(text.Key).Add(text);
-            }
-            else if (entry is CallEvents call)
-            {
-                callEvents[call.Key] = call;
-            }
-            else if (entry is CallEdits edits)
-            {
-                EarlierEdits[edits.Key] = edits;
-            }
-        }
-
+        Load(recorded);
         settings.Amend?.Invoke(History, Append);
         Idle = new IdleWatch(this) { QuietTime = settings.Replay.QuietTime(History.Progress) };
         Root = new ScopeScheduler(this, caller: null) { Stop = settings.Stop };
@@ -55,11 +38,14 @@ internal sealed class StepScheduler
     public AsyncVoidGuard AsyncVoid => LazyInitializer.EnsureInitialized(ref field!, () => new AsyncVoidGuard(Settings.Suspension));
 
     /// <summary>Whether the caller is the agent's own code, and an earlier execution has run it this far.</summary>
-    public bool IsReplaying => Current is { Call: null, Scope: var scope } && scope == Root && !Root.Replay.IsOver;
+    public bool IsReplaying => Current is { Call: null, Scope: var scope } && scope == Root && Root.IsReplaying;
     public IEnumerable<ScopeScheduler> Scopes => bodies.Values.Prepend(Root);
 
     /// <summary>The highest number among the awaited requests that this execution has made. A replay reaches the recorded ones one by one.</summary>
     public int Reached { get; set; }
+
+    /// <summary>While replays are checked, the tools whose functions the agent's own code has called, in order.</summary>
+    public List<string> CalledFunctions { get; } = [];
 
     /// <summary>The execution's clock.</summary>
     public TimeSpan Elapsed => Settings.Time.GetElapsedTime(startedAt);
@@ -135,6 +121,15 @@ internal sealed class StepScheduler
         }
     }
 
+    /// <summary>Lets a kept execution go on with the entries that later executions have added. The caller holds the lock.</summary>
+    public void Continue(IEnumerable<HistoryEntry> later)
+    {
+        var known = History.InScope(null).Count;
+        Load(later);
+        Settings.WaitEndsAt = null;
+        Root.Continue([.. History.InScope(null).Skip(known)]);
+    }
+
     /// <summary>Appends an entry even if a replay is under way. The caller holds the lock.</summary>
     public void Append(HistoryEntry entry)
     {
@@ -171,6 +166,11 @@ internal sealed class StepScheduler
         lock (Gate)
         {
             caller.Call!.HasCalled = true;
+            if (Settings.Blocked is not null && caller.Call.Request is { Scope: null, Kind: not RequestKind.Model } request)
+            {
+                CalledFunctions.Add(request.Name);
+            }
+
             bodies[caller.Call] = scope = new ScopeScheduler(this, caller)
             {
                 Stop = effect.IsRepeatable ? caller.Scope.Stop : timeout,
@@ -280,6 +280,27 @@ internal sealed class StepScheduler
             .Where(call => hasSucceeded(call.Key))
             .SelectMany(call => call.Events.Select(one => (After: call.Request, Event: one)));
         return [.. ofCalls.Concat(own).OrderBy(one => one.After).Select(one => one.Event), .. pending];
+    }
+
+    private void Load(IEnumerable<HistoryEntry> recorded)
+    {
+        foreach (var entry in recorded)
+        {
+            History.Apply(entry);
+            TurnState ??= entry as TurnState;
+            if (entry is CallText text)
+            {
+                earlierText.GetOrAdd(text.Key).Add(text);
+            }
+            else if (entry is CallEvents call)
+            {
+                callEvents[call.Key] = call;
+            }
+            else if (entry is CallEdits edits)
+            {
+                EarlierEdits[edits.Key] = edits;
+            }
+        }
     }
 
     private void WakeAll()

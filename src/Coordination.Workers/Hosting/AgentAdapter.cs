@@ -79,8 +79,11 @@ internal abstract class AgentAdapter
     public virtual void Read(JsonElement input, bool validatesNested, JsonElement? output = null) { }
 
     /// <summary>Returns the input with the omitted values that the agent would not supply itself.</summary>
-    public JsonElement InputOf(JsonElement input, JsonElement? omitted, AgentContext context) =>
-        omitted is null ? input : CallerValues.AddTo(input, CallerValuesOf(input, omitted), context);
+    public JsonElement InputOf(JsonElement input, JsonElement? omitted, AgentContext context)
+    {
+        context.SessionIfAny?.ChangedPrompts?.Values.Input = input;
+        return omitted is null ? input : CallerValues.AddTo(input, CallerValuesOf(input, omitted), context);
+    }
 
     protected virtual IReadOnlyList<CallerValue> CallerValuesOf(JsonElement input, JsonElement? omitted) =>
         CallerValues.Of(input, omitted, typeof(JsonElement));

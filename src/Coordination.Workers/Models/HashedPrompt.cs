@@ -11,6 +11,9 @@ internal sealed record HashedMessage(object?[] Snapshot, byte[][] Forms, JsonEle
 {
     /// <summary>Its <see cref="PromptSize"/>, once a call has needed it.</summary>
     public long? Size { get; set; }
+
+    /// <summary>Its part of a <see cref="PromptOutline"/>, once a call has needed it.</summary>
+    public OutlinePart? Part { get; set; }
 }
 
 /// <summary>The latest prompt of one conversation, with the state of SHA-256 after its last message, so that a longer prompt hashes only the rest. Not thread safe.</summary>

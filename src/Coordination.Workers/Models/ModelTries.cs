@@ -41,7 +41,7 @@ internal sealed class ModelTries(
     public async Task<(ChatResponse Response, bool IsLegacy)> CallAsync(Type? answerType, CancellationToken cancellationToken)
     {
         var (usable, cause) = Usable();
-        var (forms, parts) = PromptHasher.Of(session).Hash(prompt, options);
+        var (forms, parts, outline) = PromptHasher.Of(session).Hash(prompt, options);
         var hashes = session.ModelKeys.Candidates(forms);
         ModelKey? found = null;
         ModelKey? older = null;
@@ -52,6 +52,8 @@ internal sealed class ModelTries(
                 {
                     Model = CallingAgent.Qualify(usable[0].To.Model),
                     Form = Form,
+                    Content = () => Divergence.NodeOf(new JournaledPrompt(parts.Value, PromptGap.None)),
+                    Prompt = session.ChangedPrompts is null || Operation != "chat" ? null : ForwardedOutline() ?? outline,
                 },
                 added => added with { Key = (found = TakeRecorded() ?? TakeOlder() ?? session.ModelKeys.TakeNew(hashes[0])).Value },
                 async call =>
@@ -60,7 +62,7 @@ internal sealed class ModelTries(
                     try
                     {
                         return await TryEachAsync(
-                            found ?? new ModelKey(call.Request.Key!, call.Request.Hash!),
+                            found?.Value == call.Request.Key ? found! : new ModelKey(call.Request.Key!, call.Request.Hash!),
                             usable,
                             cause,
                             parts,
@@ -102,6 +104,10 @@ internal sealed class ModelTries(
                 .Select(hash => session.ModelKeys.TakeRecorded(hash, [.. usable.Select(route => route.To)]))
                 .FirstOrDefault(found => found is not null);
     }
+
+    /// <summary>The messages of a forwarded request only describe it, so its outline comes from its body.</summary>
+    private Lazy<PromptOutline>? ForwardedOutline() =>
+        routes[0].Forwarded is { } forwarded ? new(() => PromptHasher.Of(session).OutlineOf(forwarded.Split(prompt))) : null;
 
     private async Task<ChatResponse> TryEachAsync(
         ModelKey key,

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -25,19 +26,30 @@ internal sealed class PromptHasher
     private readonly List<HashedPrompt> recent = [];
     private readonly List<HashedPrompt> candidates = [];
 
+    /// <summary>The messages of forwarded requests, by the hash of their JSON.</summary>
+    private readonly ConcurrentDictionary<UInt128, OutlinePart> forwarded = [];
+
     public static PromptHasher Of(EffectSession session) => OfSessions.GetValue(session, _ => new PromptHasher());
 
-    /// <summary>Returns the hash of each of the prompt's <see cref="CanonicalForms"/>, and the parts that a journal keeps or an offline replay compares.</summary>
-    public (string[] Hashes, Lazy<PromptPart[]> Parts) Hash(IList<ChatMessage> prompt, ChatOptions? options)
+    /// <summary>Returns the hash of each of the prompt's <see cref="CanonicalForms"/>, the parts that a journal keeps or an offline replay compares, and its outline.</summary>
+    public (string[] Hashes, Lazy<PromptPart[]> Parts, Lazy<PromptOutline> Outline) Hash(IList<ChatMessage> prompt, ChatOptions? options)
     {
         var frame = PromptHash.Whole([], options);
         var forms = CanonicalForms.Of(JsonSerializer.SerializeToElement(frame));
         lock (gate)
         {
             var hashed = Follow(prompt);
-            return (hashed.Hashes(forms), PartsOf(frame, [.. hashed.Messages]));
+            HashedMessage[] messages = [.. hashed.Messages];
+            return (hashed.Hashes(forms), PartsOf(frame, messages), new(() => OutlineOf(forms[0], messages)));
         }
     }
+
+    /// <summary>Returns the outline of a forwarded request.</summary>
+    public PromptOutline OutlineOf((JsonObject Frame, JsonElement[] Messages) request) =>
+        PromptOutline.Of(
+            request.Frame,
+            request.Messages.Select(message => forwarded.GetOrAdd(new PromptPart(message).Hash, _ => OutlinePart.OfMessage(message)))
+        );
 
     /// <summary>A fallback model shares the hash of the messages alone with the model that failed.</summary>
     public PromptSubject SubjectOf(IList<ChatMessage> prompt, ChatOptions? options) =>
@@ -58,6 +70,12 @@ internal sealed class PromptHasher
 
         return size;
     }
+
+    private static PromptOutline OutlineOf(byte[] frame, HashedMessage[] messages) =>
+        PromptOutline.Of(
+            Divergence.NodeOf(UntrustedJson.Parse(frame))!.AsObject(),
+            messages.Select(message => message.Part ??= OutlinePart.OfMessage(UntrustedJson.Parse(message.Forms[0])!.Value))
+        );
 
     private static Lazy<PromptPart[]> PartsOf(JsonObject frame, HashedMessage[] messages) =>
         new(() =>

@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
@@ -5,7 +7,12 @@ namespace Coordination.Workers;
 /// <summary>A service of a client that forwards a request which another program has built. Its messages only describe that request.</summary>
 /// <param name="Operation">The operation's name in traces and metrics.</param>
 /// <param name="PromptBytes">Measures the request that these messages stand for.</param>
-internal sealed record ForwardedCall(string Operation, Func<IList<ChatMessage>, long> PromptBytes)
+/// <param name="Split">Returns that request without its messages, and those.</param>
+internal sealed record ForwardedCall(
+    string Operation,
+    Func<IList<ChatMessage>, long> PromptBytes,
+    Func<IList<ChatMessage>, (JsonObject Frame, JsonElement[] Messages)> Split
+)
 {
     /// <summary>Whether providers charge nothing for it.</summary>
     public bool IsFree { get; init; }

@@ -55,6 +55,9 @@ public sealed class WorkerOptions
     /// <summary>Whether a step waits for a child run or a message without resuming in between. The test host sets it, because it loses no wake-up.</summary>
     internal bool TrustsWakeUps { get; set; }
 
+    /// <inheritdoc cref="SessionSettings.SuspendsAtEveryCall"/>
+    internal bool SuspendsAtEveryCall { get; set; }
+
     /// <summary>Whether the attempts have ended before the application begins to stop, as in a gateway.</summary>
     internal bool DrainsBeforeShutdown { get; set; }
 

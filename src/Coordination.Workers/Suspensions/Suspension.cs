@@ -51,16 +51,22 @@ internal sealed class Suspension(TimeProvider time)
         {
             lock (gate)
             {
-                var first = signals.Find(IsDoubt) ?? signals.FirstOrDefault();
-                return first is SuspendSignal { Wait: var wait } ? new SuspendSignal(Earliest(wait)) : first;
+                return SignalOf(signals);
             }
         }
     }
 
-    /// <summary>Parallel branches may wait for different things. The step resumes when the first of them can go on.</summary>
-    private Wait Earliest(Wait first)
+    /// <summary>Returns the <see cref="Signal"/> of an attempt that has raised these.</summary>
+    public static Exception? SignalOf(IReadOnlyList<Exception> raised)
     {
-        var all = signals.OfType<SuspendSignal>().Select(signal => signal.Wait).ToList();
+        var first = raised.FirstOrDefault(IsDoubt) ?? (raised is [var earliest, ..] ? earliest : null);
+        return first is SuspendSignal { Wait: var wait } ? new SuspendSignal(Earliest(wait, raised)) : first;
+    }
+
+    /// <summary>Parallel branches may wait for different things. The step resumes when the first of them can go on.</summary>
+    private static Wait Earliest(Wait first, IEnumerable<Exception> raised)
+    {
+        var all = raised.OfType<SuspendSignal>().Select(signal => signal.Wait).ToList();
         if (first.IsAwaited && all.OfType<Wait.ChildRuns>().SelectMany(runs => runs.Names).ToList() is [_, ..] names)
         {
             first = new Wait.ChildRuns([.. names.Distinct().Order(StringComparer.Ordinal)]);

@@ -123,10 +123,10 @@ internal sealed record Divergence(string Call, string Summary, string Recorded, 
         : prompts.Find(call.State.Key) is { Gap: PromptGap.None } kept ? NodeOf(kept)
         : null;
 
-    private static JsonObject? NodeOf(JournaledPrompt prompt) =>
+    public static JsonObject? NodeOf(JournaledPrompt prompt) =>
         NodeOf(prompt.ToJson()) is JsonObject whole ? PromptHash.AsHashed(whole) : null;
 
-    private static JsonNode? NodeOf(JsonElement? json) =>
+    public static JsonNode? NodeOf(JsonElement? json) =>
         json is { } value ? JsonNode.Parse(value.GetRawText(), documentOptions: new JsonDocumentOptions { MaxDepth = 100 }) : null;
 
     private static string Shown(EffectIntent intent) => Shown(intent.Tool.Id, ValueOf(intent), intent.Model is not null);
@@ -140,6 +140,6 @@ internal sealed record Divergence(string Call, string Summary, string Recorded, 
             ? $"{tool} with {messages.Count} message(s), the last: {Excerpt(Json(messages[^1]))}"
         : $"{tool} {Excerpt(Json(value))}";
 
-    private static string Json(JsonNode? value) =>
+    public static string Json(JsonNode? value) =>
         value is null ? "null" : Encoding.UTF8.GetString(PlainJson.Text(writer => value.WriteTo(writer)));
 }

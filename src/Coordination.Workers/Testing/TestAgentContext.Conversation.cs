@@ -51,6 +51,7 @@ public sealed partial class TestAgentContext
             ChosenDefaults = EffectiveDefaults,
             ChosenStrictReplay = ChosenStrictReplay,
             KeepModelAnswers = KeepModelAnswers,
+            SuspendAtEveryCall = SuspendAtEveryCall,
             Contained = Contained,
             Unguarded = Unguarded,
             PureTools = PureTools,

@@ -85,7 +85,13 @@ public sealed partial class TestAgentContext : AgentContext
         }
 
         await Session.FlushAsync();
-        var next = new TestAgentContext(ofCleanUp ?? journal)
+        var next = Successor(answers, Attempt + 1, ofCleanUp);
+        _ = next.Session;
+        return next;
+    }
+
+    private TestAgentContext Successor(IReadOnlyDictionary<string, JsonElement> answers, int attempt, MemoryJournal? ofCleanUp) =>
+        new(ofCleanUp ?? journal)
         {
             JournalOfStep = ofCleanUp is null ? JournalOfStep : journal,
             RunId = RunId,
@@ -93,7 +99,7 @@ public sealed partial class TestAgentContext : AgentContext
             Caller = Caller,
             RequestBody = RequestBody,
             StepId = StepId,
-            Attempt = Attempt + 1,
+            Attempt = attempt,
             AgentType = AgentType,
             Tenant = Tenant,
             Deadline = Deadline,
@@ -109,15 +115,13 @@ public sealed partial class TestAgentContext : AgentContext
             ChosenDefaults = EffectiveDefaults,
             ChosenStrictReplay = ChosenStrictReplay,
             KeepModelAnswers = KeepModelAnswers,
+            SuspendAtEveryCall = SuspendAtEveryCall,
             Contained = Contained,
             Unguarded = Unguarded,
             PureTools = PureTools,
             ResponseFormatWithTools = ResponseFormatWithTools,
             ChosenStrictChecks = ChosenStrictChecks,
         };
-        _ = next.Session;
-        return next;
-    }
 
     /// <summary>What the agent reported, in order.</summary>
     public IReadOnlyList<(int? Percent, string? Note)> Progress => progress;
@@ -180,9 +184,9 @@ public sealed partial class TestAgentContext : AgentContext
 
     private async Task<RunInfo> EndAsync(string name, CancellationToken cancellationToken)
     {
-        if (!Runs.TryGetValue(name, out var end))
+        if (!(endedRuns ?? Runs).TryGetValue(name, out var end))
         {
-            await Suspension.IdleAsync(new Wait.ChildRuns([name]), WaitInPlace, cancellationToken);
+            await Suspension.IdleAsync(new Wait.ChildRuns([name]), IsAttemptOfRun ? TimeSpan.Zero : WaitInPlace, cancellationToken);
             throw Suspension.Raise(SuspendSignal.ForChildRun(name));
         }
 
@@ -250,7 +254,7 @@ public sealed partial class TestAgentContext : AgentContext
         {
             lock (opening)
             {
-                if (session is null || (session.Suspension.Signal is { } signal && HasLapsed(signal)))
+                if (session is null || (!IsAttemptOfRun && session.Suspension.Signal is { } signal && HasLapsed(signal)))
                 {
                     // A journal in memory works synchronously.
                     session?.FlushAsync().GetAwaiter().GetResult();
@@ -274,6 +278,9 @@ public sealed partial class TestAgentContext : AgentContext
                 Tenant = Tenant,
                 Definition = TestDefinition,
                 Offline = course,
+                Kept = keptExecutions,
+                SuspendsAtEveryCall = IsAttemptOfRun && SuspendAtEveryCall,
+                InPlaceOfCall = keptExecutions is null || IsAttemptOfRun ? null : _ => session!.ReplayNow("A check makes no call."),
                 DefaultsOfNewStep = EffectiveDefaults,
                 Policy = ReplayPolicies.For(ChosenStrictReplay),
                 KeepModelAnswers = KeepModelAnswers,
@@ -284,7 +291,7 @@ public sealed partial class TestAgentContext : AgentContext
                 Replay = () =>
                     new ReplaySettings
                     {
-                        SkipTo = SkipTo,
+                        SkipTo = IsAttemptOfRun ? null : SkipTo,
                         ArrivalOf = (name, until) => journal.Messages.Next(name, until)?.SentAt ?? until,
                     },
                 Epoch = ++epoch,

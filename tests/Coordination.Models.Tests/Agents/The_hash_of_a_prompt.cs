@@ -116,7 +116,7 @@ public sealed class The_hash_of_a_prompt
     /// <summary>Compares the hashes, the kept parts and the size with those of the whole prompt.</summary>
     private string Checked(List<ChatMessage> prompt, ChatOptions? options)
     {
-        var (hashes, parts) = hasher.Hash(prompt, options);
+        var (hashes, parts, _) = hasher.Hash(prompt, options);
         hashes.ShouldBe(PromptHash.Hashes(PromptHash.AsHashed(PromptHash.Whole(prompt, options))));
         parts.Value.Select(TextOf).ShouldBe(PromptHash.Parts(PromptHash.Whole(prompt, options)).Select(TextOf));
         hasher.SizeOf(prompt, options).ShouldBe(prompt.Sum(message => PromptSize.Of(message)) + PromptSize.Of(options));

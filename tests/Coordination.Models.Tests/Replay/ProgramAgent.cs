@@ -108,7 +108,7 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
             Op.Model => (await context.Ask(provider, [new(ChatRole.User, name)], Options())).Text,
             Op.Stream => (await context.Model(provider).GetStreamingResponseAsync(name, Options()).ToChatResponseAsync()).Text,
             Op.NewId or Op.Delay => $"{context.NewId()}",
-            Op.Now => $"{context.Now():O}",
+            Op.Now => $"{context.Now():O}/{context.StartedAt:O}",
             Op.Random => $"{context.NextRandom()}",
             Op.Budget => $"{await context.BudgetLeftAsync()}",
             Op.Receive => (await context.ReceiveAsync<string>(name, Hour))?.Id ?? "",

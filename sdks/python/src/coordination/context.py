@@ -81,6 +81,13 @@ class Context:
         return self._conversation is not None
 
     @property
+    def started_at(self) -> datetime:
+        """When the step began, in UTC. It is the same in every replay, so a prompt can take today's date from it."""
+        if not (started_at := self._start.get("startedAt")):
+            raise RuntimeError("The gateway does not send the step's start time. Upgrade the coordination command.")
+        return datetime.fromisoformat(started_at)
+
+    @property
     def is_replaying(self) -> bool:
         """Whether an earlier execution has run this code already. Use it for logs, never to choose a call."""
         return bool((scope := SCOPE.get()) and scope.is_replaying)

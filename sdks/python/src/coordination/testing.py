@@ -111,10 +111,10 @@ class TestHost:
 
     `defaults` names the release whose defaults the host has: give it what you give `serve`.
     `models` has the replies of each backend, in their order; no provider is called. With `replay`, each step is
-    replayed when it completes or is suspended, and a difference fails the test. `timeout` limits the real time of
-    each call. `consensus` is the file of voters and policies, and `mcp` the lock file of MCP servers, which are really
-    called. `lifespan` is that of `serve`. The command `coordination` must be on the PATH, or its path in
-    COORDINATION_BIN.
+    replayed when it completes or is suspended, and a difference fails the test. `suspend_at_every_call` suspends each
+    step before each call that follows a result, as a crash could. `timeout` limits the real time of each call.
+    `consensus` is the file of voters and policies, and `mcp` the lock file of MCP servers, which are really called.
+    `lifespan` is that of `serve`. The command `coordination` must be on the PATH, or its path in COORDINATION_BIN.
     """
 
     __test__ = False
@@ -126,6 +126,7 @@ class TestHost:
         defaults: str | None = None,
         models: Mapping[str, Sequence[Reply]] | None = None,
         replay: bool = True,
+        suspend_at_every_call: bool = False,
         timeout: Duration = 60,
         consensus: str | PathLike[str] | None = None,
         mcp: str | PathLike[str] | None = None,
@@ -138,6 +139,7 @@ class TestHost:
         self._defaults = _defaults.choose(defaults)
         self._scripts = {backend: _script(replies) for backend, replies in (models or {}).items()}
         self._replay = replay
+        self._suspend_at_every_call = suspend_at_every_call
         self._timeout_ms = milliseconds(timeout) or 0
         self._gateway: GatewayProcess | None = None
 
@@ -148,6 +150,7 @@ class TestHost:
                 "start",
                 models=self._scripts,
                 replay=self._replay,
+                suspendAtEveryCall=self._suspend_at_every_call,
                 timeoutMs=self._timeout_ms,
                 consensus=self._consensus,
             )

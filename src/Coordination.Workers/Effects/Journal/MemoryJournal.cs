@@ -55,8 +55,10 @@ internal sealed class MemoryJournal(TimeProvider time, IEnumerable<JournalRecord
 
     public Task<FleetStop?> StopOfAsync(EffectIntent intent) => Task.FromResult(Holding(intent));
 
-    /// <summary>This journal never stores a result by reference.</summary>
-    public Task<byte[]?> ReadAsync(BodyReference result) => Task.FromResult<byte[]?>(null);
+    /// <summary>Loads the results that earlier records store by reference. This journal itself stores none in that way.</summary>
+    public Func<BodyReference, Task<byte[]?>> Bodies { get; init; } = _ => Task.FromResult<byte[]?>(null);
+
+    public Task<byte[]?> ReadAsync(BodyReference result) => Bodies(result);
 
     /// <summary>A test has no ballots, so every decision counts as valid and allows one effect.</summary>
     public Task<DecisionAdmission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken)

@@ -6,13 +6,14 @@ namespace Coordination.Workers;
 /// The step's journal as one attempt writes it. Values that the agent takes from its context are buffered and written with the next record or before
 /// the next submission, because nothing external can depend on them before that.
 /// </summary>
-internal sealed class StepJournal(SessionSettings settings, IEffectJournal journal)
+internal sealed class StepJournal(SessionSettings settings, IEffectJournal stored)
 {
     private readonly Lock gate = new();
     private readonly List<JournalRecord> waiting = [];
 
     /// <summary>The appends in flight that have taken buffered records.</summary>
     private readonly List<Task> carrying = [];
+    private IEffectJournal journal = stored;
     private HistoryWriter? history;
 
     /// <summary>Is set when the journal has been read, before the agent starts.</summary>
@@ -39,6 +40,9 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
             policy,
             policy.HasHistory ? new HistoryWriter(scheduler, journal, Decision, MarkedDefinition) : null
         );
+
+    /// <summary>Uses a copy from now on, so that an execution which outlives its attempt writes nothing.</summary>
+    public void Detach(MemoryJournal copy) => (journal, history) = (copy, null);
 
     /// <summary>The database clock as this process knows it.</summary>
     public DateTimeOffset Now => journal.Now;

@@ -11,13 +11,22 @@ namespace Coordination.Workers;
 internal sealed class LoopState(EffectSession session)
 {
     /// <summary>The keys of the calls that have set <see cref="FunctionInvocationContext.Terminate"/>.</summary>
-    private readonly ConcurrentDictionary<string, bool> ending = new(
-        session
-            .Resumed.Where(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.LoopEndTool, Detail: not null })
-            .Select(record => KeyValuePair.Create(record.Detail!, true))
-            .Distinct(),
-        StringComparer.Ordinal
-    );
+    private readonly ConcurrentDictionary<string, bool> ending = new(StringComparer.Ordinal);
+
+    /// <summary>Reads what the executions that the journal has loaded have recorded, and returns this object.</summary>
+    public LoopState Load()
+    {
+        foreach (
+            var record in session.Resumed.Where(record =>
+                record is { Kind: JournalKind.Decision, Tool: JournalKind.LoopEndTool, Detail: not null }
+            )
+        )
+        {
+            ending[record.Detail!] = true;
+        }
+
+        return this;
+    }
 
     /// <summary>Runs the function of the call with this key.</summary>
     public async Task<object?> WatchAsync(FunctionInvocationContext? call, string key, Func<ValueTask<object?>> function)

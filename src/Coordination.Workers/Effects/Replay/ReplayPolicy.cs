@@ -14,6 +14,9 @@ internal class ReplayPolicy(EffectSession session)
     /// <inheritdoc cref="SchedulerSettings.HoldPausesLimits"/>
     public virtual bool HoldPausesLimits => true;
 
+    /// <summary>Whether any difference in a replay holds the step, so that a check may report it too.</summary>
+    public virtual bool IsStrict => true;
+
     /// <summary>Whether a call fails at once if the journal cannot restore its result.</summary>
     public virtual bool RefusesLossyResults => true;
 

@@ -13,6 +13,8 @@ internal class DefaultReplay(EffectSession session) : ReplayPolicy(session)
 
     public override bool HoldPausesLimits => false;
 
+    public override bool IsStrict => false;
+
     public override bool RefusesLossyResults => false;
 
     public override bool RefusesLossyOutput => false;

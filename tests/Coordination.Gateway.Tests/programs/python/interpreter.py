@@ -96,7 +96,7 @@ class Interpreter:
                 await asyncio.sleep(random.random() * 0.04)
                 return str(await ctx.uuid())
             case "Now":
-                return (await ctx.now()).isoformat()
+                return f"{(await ctx.now()).isoformat()}/{ctx.started_at.isoformat()}"
             case "Random":
                 return str(await ctx.random())
             case "Budget":

@@ -106,7 +106,7 @@ class Interpreter {
         await setTimeout(Math.random() * 40)
         return ctx.uuid()
       case 'Now':
-        return (await ctx.now()).toISOString()
+        return `${(await ctx.now()).toISOString()}/${ctx.startedAt.toISOString()}`
       case 'Random':
         return String(await ctx.random())
       case 'Budget':

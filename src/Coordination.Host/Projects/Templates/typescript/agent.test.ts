@@ -6,7 +6,7 @@ import { TestHost } from 'coordination-agents/testing'
 import { refund } from './agent.ts'
 
 await test('a large refund is paid after its approval', async t => {
-  const host = await TestHost.start([refund], { defaults: '0.7' })
+  const host = await TestHost.start([refund], { defaults: '0.7', suspendAtEveryCall: true })
   t.after(() => host.stop())
   const run = await host.submit(refund, { order: 'A-1', cents: 4900 })
 

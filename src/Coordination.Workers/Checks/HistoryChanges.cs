@@ -1,4 +1,4 @@
-namespace Coordination.TestHost;
+namespace Coordination.Workers;
 
 /// <summary>How the calls of a replay differ from the recorded ones.</summary>
 /// <param name="Missing">The recorded calls that the replay has not made, in order.</param>
@@ -9,16 +9,16 @@ internal sealed record HistoryChanges(IReadOnlyList<Request> Missing, IReadOnlyL
     public Request? Replacement =>
         Missing is [var first, ..] ? Added.FirstOrDefault(one => (one.Kind, one.Name) == (first.Kind, first.Name)) : null;
 
-    public static HistoryChanges Of(DryRun dry)
+    public static HistoryChanges Of(EffectSession replay, IReadOnlyList<JournalRecord> records)
     {
         // The replay has amended its own copy of the history.
         var recorded = new StepHistory();
-        foreach (var entry in HistoryWriter.Read(dry.Records))
+        foreach (var entry in HistoryWriter.Read(records))
         {
             recorded.Apply(entry);
         }
 
-        var scheduler = dry.Session.Scheduler;
+        var scheduler = replay.Scheduler;
         lock (scheduler.Gate)
         {
             var missing = scheduler
@@ -35,21 +35,26 @@ internal sealed record HistoryChanges(IReadOnlyList<Request> Missing, IReadOnlyL
         }
 
         bool HasResult(RequestState state) =>
-            state.Completion is not null || dry.Session.Find(state.Request.Key!)?.Status == EffectStatus.Succeeded;
+            state.Completion is not null || replay.Find(state.Request.Key!)?.Status == EffectStatus.Succeeded;
     }
 
     /// <summary>Returns the first difference in the words of a held step; null if no call is missing.</summary>
-    public string? Describe(DryRun dry) =>
-        Missing is [var first, ..]
-            ? Nondeterminism
-                .Of(
-                    first,
-                    Replacement ?? (Added is [var added, ..] ? added : null),
-                    dry.Output is null ? "goes on without it" : "returns",
-                    Missing
-                )
-                .Description
+    public string? Describe(EffectSession replay, bool hasReturned)
+    {
+        var actual = Replacement ?? (Added is [var added, ..] ? added : null);
+        return Missing is [var first, ..]
+            ? Nondeterminism.Of(first, actual, hasReturned ? "returns" : "goes on without it", Missing, PromptChange(replay)).Description
             : null;
+    }
+
+    /// <summary>Says how the first missing prompt differs from its replacement; null if the history cannot tell.</summary>
+    public PromptChange? PromptChange(EffectSession replay)
+    {
+        lock (replay.Scheduler.Gate)
+        {
+            return Replacement is null ? null : replay.ChangedPrompts?.Between(Missing[0], Replacement);
+        }
+    }
 
     private static bool Counts(Request request) =>
         request is { IsAwaited: true, Kind: not RequestKind.Checkpoint } or { Kind: RequestKind.RecordChange };
