@@ -54,6 +54,7 @@ in Chromium. Of several shards, the last does that.
                     step        a step of five minutes
                     properties  30,000 random histories of runs and ballots, and more cases of the other property tests
                     replay      5,000 random agent programs, suspended and replayed
+                    checks      2,000 random programs that may lose state, in three languages, and 3,000 edits of prompts
                     laws        2,000 random histories of requests, failures, erasures and restores
                     simulation  simulated crashes and reordered messages, and every planted bug
                     versions    processes of each release beside the current version

@@ -59,6 +59,14 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
             ]
         ),
         new(
+            "checks",
+            "2,000 random programs that may lose state, in three languages, and 3,000 edits of prompts",
+            [
+                Classes("Gateway", "Any_program_with_state").With(TestSize.Variable, "2000"),
+                Classes("TestHost", "Any_edit_of_a_prompt").With(TestSize.Variable, "3000"),
+            ]
+        ),
+        new(
             "laws",
             "2,000 random histories of requests, failures, erasures and restores",
             [Classes("TestHost", "Any_history").With(TestSize.Variable, "2000")]

@@ -13,9 +13,8 @@ namespace Coordination.Gateway.Tests.Checks;
 [Trait("kind", "counterexample"), Trait("tier", "ci")]
 public sealed partial class Any_program_with_state(ITestOutputHelper output)
 {
-    private const int Batch = 20;
-
-    private static readonly int Programs = TestSize.Of(ordinary: 2 * Batch, full: 2_000);
+    private static readonly int Batch = TestSize.Of(ordinary: 20, full: 84);
+    private static readonly int Programs = TestSize.Of(ordinary: 2 * Batch, full: 8 * Batch);
 
     private readonly ConcurrentQueue<string> callsInCSharp = [];
 

@@ -49,6 +49,22 @@ public sealed class One_process_on_a_file : IDisposable
     }
 
     [Fact]
+    public async Task Tells_a_developer_on_request_what_a_replay_has_lost()
+    {
+        var dev = await workspace.DevAsync(Sdk.Python("stateful.py"), "--check-replays");
+        Checks.Instruction[] body = [new("change-effect", "reserve"), new("ask", "approve"), new("use-effect", "pay")];
+        var run = await workspace.SettledAsync(
+            await workspace.SubmitAsync("stateful", new Checks.StatefulProgram("dev", body, ReturnsState: false))
+        );
+
+        await workspace.RunAsync(Workspace.Tool, "runs", "answer", $"{run.Id}", "call", "approve", "1");
+
+        await dev.LineAsync("The replay skipped the functions of reserve@1, pay@1.");
+        dev.Output.ShouldContain("without the interruption: 1");
+        (await workspace.RunAsync(Workspace.Tool, "runs", "show", $"{run.Id}")).ShouldContain("resumed at the question 'approve'");
+    }
+
+    [Fact]
     public async Task Lets_a_developer_call_as_an_end_user_of_an_edited_tools_file()
     {
         workspace.Write("tools.json", """{ "tools": [{ "name": "errand", "description": "Asks.", "agentType": "errand" }] }""");
