@@ -31,6 +31,7 @@ jobs:
           - step
           - properties
           - replay
+          - checks
           - laws
           - simulation
           - versions

@@ -125,7 +125,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
             settings with
             {
                 Stop = stop.Token,
-                Kept = provider.GetService<KeptExecutions>(),
+                ReleaseKept = provider.GetService<KeptExecutions>() is { } kept ? kept.ReleaseBlocking : null,
                 DefaultsOfNewStep = ProgramDefaults.Of(provider),
                 // Only the step's defaults turn the checks on here, because a check of release 0.5 has none.
                 StrictChecks = provider.GetService<StrictChecks>() is { Enabled: false } ? false : null,

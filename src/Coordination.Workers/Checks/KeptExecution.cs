@@ -75,7 +75,16 @@ internal sealed class KeptExecution
         }
 
         var error = Session.Suspension.Signal ?? end.Exception?.InnerException;
-        return verdict with { Difference = resumed.DifferenceFrom(Session, end.IsCompletedSuccessfully ? await end : null, error) };
+        if (Session.Suspension.Signal is null && error is not null && Scheduler.Settings.Replay.IsTransient(error))
+        {
+            // Its run would retry the step, so code that fails in its first attempt does not differ.
+            return verdict;
+        }
+
+        return verdict with
+        {
+            Difference = resumed.DifferenceFrom(Session, end.IsCompletedSuccessfully ? await end : null, error),
+        };
     }
 
     /// <param name="Interruption">The call at which the execution was suspended.</param>

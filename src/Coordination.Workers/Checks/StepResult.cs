@@ -10,12 +10,6 @@ namespace Coordination.Workers;
 /// <param name="State">The JSON of its conversation's new state; null if it has not changed one.</param>
 internal sealed record StepResult(JsonElement Output, IReadOnlyList<StepEvent> Events, string? State)
 {
-    /// <summary>Returns null unless the attempt has completed its step.</summary>
-    public static StepResult? Of(AttemptOutcome outcome) =>
-        outcome is AttemptOutcome.Reply { Answer: { Message: StepCompleted done } reply }
-            ? new(done.Output, done.Events ?? [], reply.Turn?.State)
-            : null;
-
     public JsonObject ToNode() =>
         new()
         {

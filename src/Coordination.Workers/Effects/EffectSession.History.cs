@@ -18,8 +18,8 @@ internal sealed partial class EffectSession : IStepCommands
     /// <inheritdoc cref="StepJournal.Policy"/>
     public ReplayPolicy Policy => journal.Policy;
 
-    /// <inheritdoc cref="SchedulerSettings.ChangedPrompts"/>
-    public ChangedPrompts? ChangedPrompts { get; private set; }
+    /// <inheritdoc cref="StepScheduler.ChangedPrompts"/>
+    public ChangedPrompts? ChangedPrompts => Scheduler.ChangedPrompts;
 
     /// <summary>Lets the next attempt make the calls again that caused this one to fail.</summary>
     public void RetryAfter(Exception? error)
@@ -217,7 +217,6 @@ internal sealed partial class EffectSession : IStepCommands
         var policy = settings.Policy(this);
         var entries = HistoryWriter.Read(Resumed).ToList();
         var startedAt = entries.OfType<Request>().FirstOrDefault()?.StartedAt ?? (Resumed is [var first, ..] ? first.At : ledger.BegunAt);
-        ChangedPrompts = Defaults.OutlinesPrompts && policy.HasHistory ? new ChangedPrompts(this) : null;
         receives = ReceiveCall.AllOf(Resumed).ToDictionary(call => call.Number);
         var scheduler = new StepScheduler(
             new SchedulerSettings
@@ -234,11 +233,11 @@ internal sealed partial class EffectSession : IStepCommands
                 ReportDivergence = ReportDivergence,
                 Warn = Warn,
                 WarnOrRefuse = WarnOrRefuse,
-                ChangedPrompts = ChangedPrompts,
+                ResultsForPrompts = Defaults.OutlinesPrompts && policy.HasHistory ? new(Find, PayloadOf, () => Resumed) : null,
                 // Every language can represent milliseconds.
                 StartedAt = DateTimeOffset.FromUnixTimeMilliseconds(startedAt.ToUnixTimeMilliseconds()),
                 Keep = MayBeKept(policy) ? signal => keptBy.TrySetResult(signal) : null,
-                Blocked = settings.Kept is { } kept ? kept.ReleaseBlocking : null,
+                Blocked = settings.ReleaseKept,
                 SortsSets = Defaults.SortsSets,
                 MayHaveActed = request =>
                     request.Kind is not (RequestKind.Effect or RequestKind.Read)

@@ -36,6 +36,11 @@ internal sealed partial class EffectSession
         );
         await ledger.ResumeAsync(CancellationToken.None);
         Loops.Load();
+        foreach (var key in OpenKeys())
+        {
+            Failures.Forget(key);
+        }
+
         lock (Scheduler.Gate)
         {
             if (!Scheduler.Root.IsKept)
@@ -57,8 +62,18 @@ internal sealed partial class EffectSession
             records.Where(record => (record.Attempt, record.Epoch).CompareTo((settings.Command.Attempt, settings.Epoch)) > 0)
         );
 
+    private List<string?> OpenKeys()
+    {
+        lock (Scheduler.Gate)
+        {
+            return [.. Scheduler.Root.Open.Select(call => call.Request.Key)];
+        }
+    }
+
     private bool MayBeKept(ReplayPolicy policy) =>
-        settings is { Kept: not null, Command: ExecuteCommand, InPlaceOfCall: null } && Defaults.ComparesResumedSteps && policy.IsStrict;
+        settings is { ReleaseKept: not null, Command: ExecuteCommand, InPlaceOfCall: null }
+        && Defaults.ComparesResumedSteps
+        && policy.IsStrict;
 
     /// <summary>Returns the wait that takes the place of a call in a test; null if the call starts.</summary>
     private Wait? WaitInsteadOf(PendingCall call)

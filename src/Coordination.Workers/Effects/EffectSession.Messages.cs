@@ -37,7 +37,7 @@ internal sealed partial class EffectSession
     }
 
     /// <summary>Returns the payload that a request has received; null if it has none. The caller holds the scheduler's lock.</summary>
-    public byte[]? PayloadOf(Request request) => receives.GetValueOrDefault(request.Number)?.Message?.Payload;
+    private byte[]? PayloadOf(Request request) => receives.GetValueOrDefault(request.Number)?.Message?.Payload;
 
     /// <summary>Returns the id of a message that the step is about to send: the given one, or else one that a replay gets again.</summary>
     public string MessageId(string? given)

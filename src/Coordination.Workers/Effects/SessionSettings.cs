@@ -105,8 +105,8 @@ internal sealed record SessionSettings
     /// <summary>Set while a check predicts what a worker does with an exported step. It returns what to throw in place of a call or a probe.</summary>
     public Func<EffectIntent, Exception>? InPlaceOfCall { get; init; }
 
-    /// <summary>Set while replays are checked, in a test or under <c>dev</c>.</summary>
-    public KeptExecutions? Kept { get; init; }
+    /// <summary>Set while replays are checked, in a test or under <c>dev</c>: unwinds the kept executions, which may hold a lock.</summary>
+    public Action? ReleaseKept { get; init; }
 
     /// <summary>Whether a test suspends the step before each call that follows a new result.</summary>
     public bool SuspendsAtEveryCall { get; init; }

@@ -23,7 +23,7 @@ internal sealed partial class AttemptRunner
             }
 
             var outcome = await execution;
-            if (StepResult.Of(outcome) is { } result)
+            if (ResultOf(outcome) is { } result)
             {
                 await kept.CompareAsync(session, result);
             }
@@ -39,6 +39,12 @@ internal sealed partial class AttemptRunner
             return execution.IsCompletedSuccessfully ? await execution : new AttemptOutcome.Release();
         }
 
-        async Task<StepResult?> ResultAsync() => StepResult.Of(await execution);
+        async Task<StepResult?> ResultAsync() => ResultOf(await execution);
     }
+
+    /// <summary>Returns null unless the attempt has completed its step.</summary>
+    private static StepResult? ResultOf(AttemptOutcome outcome) =>
+        outcome is AttemptOutcome.Reply { Answer: { Message: StepCompleted done } reply }
+            ? new(done.Output, done.Events ?? [], reply.Turn?.State)
+            : null;
 }

@@ -93,7 +93,7 @@ internal sealed class EffectSessions(
                 CleanedUpBy = claim.Command is ExecuteCommand && attempt.Agent.Adapter.CleansUp ? attempt.Agent.Contract : null,
                 UndoesEffects = attempt.Agent.Adapter.Undoes,
                 LoadStepJournal = token => records.LoadAsync(compensating: false, token),
-                Kept = kept,
+                ReleaseKept = kept is null ? null : kept.ReleaseBlocking,
                 SuspendsAtEveryCall = options.SuspendsAtEveryCall,
                 Gates = [budget],
                 Spending = budget,

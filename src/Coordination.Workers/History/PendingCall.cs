@@ -47,6 +47,9 @@ internal abstract class PendingCall(RequestState entry, CancellationToken token)
     /// <summary>Whether the effect's function was called for this request.</summary>
     public bool HasCalled { get; set; }
 
+    /// <summary>Returns whether the agent has got parts of a streamed result.</summary>
+    public Func<bool>? HasGivenParts { get; set; }
+
     /// <summary>Whether the agent went on to another call because of this one's end.</summary>
     public bool HasReaction { get; set; }
 

@@ -287,7 +287,7 @@ internal class RequestMatcher
             return changed.Take(request, checkpoint, inAnyForm: keepsAnswers);
         }
 
-        return request.Prompt is null ? null : changed.TakeSimilar(request, checkpoint, step.Settings.ChangedPrompts!, out superseded);
+        return request.Prompt is null ? null : changed.TakeSimilar(request, checkpoint, step.ChangedPrompts!, out superseded);
     }
 
     /// <summary>Notes that a prompt gets the answer to another one. A person who has decided that needs no mark.</summary>
@@ -304,7 +304,7 @@ internal class RequestMatcher
         }
         else
         {
-            step.Settings.ChangedPrompts?.NoteKept(found, request);
+            step.ChangedPrompts?.NoteKept(found, request);
         }
     }
 }

@@ -31,7 +31,7 @@ internal sealed record SchedulerSettings
     public bool KeepsModelAnswers { get; init; }
 
     /// <summary>Null unless the step's defaults record the outlines of prompts.</summary>
-    public ChangedPrompts? ChangedPrompts { get; init; }
+    public RecordedResults? ResultsForPrompts { get; init; }
 
     /// <inheritdoc cref="AgentContext.StartedAt"/>
     public DateTimeOffset StartedAt { get; init; }

@@ -324,7 +324,7 @@ internal class ScopeReplay
             actual,
             ending,
             required.ConvertAll(state => state.Request with { Arguments = step.Settings.ArgumentsOf(state.Request) }),
-            step.Settings.ChangedPrompts?.Between(first, actual)
+            step.ChangedPrompts?.Between(first, actual)
         );
 
     protected bool IsAccepted(Nondeterminism difference) =>
@@ -369,7 +369,7 @@ internal class ScopeReplay
     /// <summary>A prompt that repeats what an earlier execution has sent would grow in every replay, and have the model and a person asked again.</summary>
     private bool IsRemembered(RequestState state, List<Request> added) =>
         state is { Request.IsPrompt: true, Completion: not null, FollowsRetry: false }
-        && added.Exists(request => step.Settings.ChangedPrompts?.Outlines.ShowMemory(state.Request, request) is true);
+        && added.Exists(request => step.ChangedPrompts?.Outlines.ShowMemory(state.Request, request) is true);
 
     private bool IsAnswered(RequestState state) =>
         state.Request is { Kind: RequestKind.Question, Key: { } id } && step.Settings.Answers.ContainsKey(id);

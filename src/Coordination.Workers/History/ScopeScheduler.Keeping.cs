@@ -20,10 +20,19 @@ internal sealed partial class ScopeScheduler
     /// <summary>Whether another execution has run the code this far.</summary>
     public bool IsReplaying => !Replay.IsOver || IsContinued;
 
-    /// <summary>Withholds the signals of an idle step, unless a function waits. Its suspension is part of the effect's outcome.</summary>
+    /// <summary>
+    /// Withholds the signals of an idle step. A function that waits must get them, because that is part of its effect's outcome. So must code that has seen
+    /// parts of a broken stream, because it has to forget them.
+    /// </summary>
     public bool TryKeep(Exception[] signals)
     {
-        if (Settings.Keep is null || IsContinued || hasReturned || Step.Scopes.Count() > 1)
+        if (
+            Settings.Keep is null
+            || IsContinued
+            || hasReturned
+            || Step.Scopes.Count() > 1
+            || open.Any(call => call.HasGivenParts?.Invoke() is true)
+        )
         {
             return false;
         }

@@ -83,7 +83,7 @@ internal sealed partial class ScopeScheduler
 
         if (!IsUnwinding)
         {
-            Hold(Settings.ChangedPrompts?.Objection(request));
+            Hold(Step.ChangedPrompts?.Objection(request));
         }
 
         if (!IsUnwinding && Replay.Matcher.Ambiguity is var (checkpoint, skipped))
@@ -116,7 +116,7 @@ internal sealed partial class ScopeScheduler
         Replay.Append(
             request with
             {
-                Outline = prompt is null ? null : Settings.ChangedPrompts!.Outlines.Add(request.Number, prompt.Value, Replay.IsOver),
+                Outline = prompt is null ? null : Step.ChangedPrompts!.Outlines.Add(request.Number, prompt.Value, Replay.IsOver),
             }
         );
         var added = Step.History.Find(request.Number)!;

@@ -17,6 +17,7 @@ internal sealed class StepScheduler
     public StepScheduler(SchedulerSettings settings, IEnumerable<HistoryEntry> recorded)
     {
         (Settings, startedAt) = (settings, settings.Time.GetTimestamp());
+        ChangedPrompts = settings.ResultsForPrompts is { } results ? new ChangedPrompts(this, results) : null;
         Load(recorded);
         settings.Amend?.Invoke(History, Append);
         Idle = new IdleWatch(this) { QuietTime = settings.Replay.QuietTime(History.Progress) };
@@ -33,6 +34,9 @@ internal sealed class StepScheduler
     /// <summary>The entries that the next commit must store, in order.</summary>
     public List<HistoryEntry> Unstored { get; } = [];
     public IdleWatch Idle { get; }
+
+    /// <inheritdoc cref="SchedulerSettings.ResultsForPrompts"/>
+    public ChangedPrompts? ChangedPrompts { get; }
     public ScopeScheduler Root { get; }
 
     public AsyncVoidGuard AsyncVoid => LazyInitializer.EnsureInitialized(ref field!, () => new AsyncVoidGuard(Settings.Suspension));

@@ -52,13 +52,14 @@ internal sealed class ModelTries(
                 {
                     Model = CallingAgent.Qualify(usable[0].To.Model),
                     Form = Form,
-                    Content = () => Divergence.NodeOf(new JournaledPrompt(parts.Value, PromptGap.None)),
+                    Content = () => Divergence.NodeOf(new JournaledPrompt(parts.Value, PromptGap.None).ToJson()),
                     Prompt = session.ChangedPrompts is null || Operation != "chat" ? null : ForwardedOutline() ?? outline,
                 },
                 added => added with { Key = (found = TakeRecorded() ?? TakeOlder() ?? session.ModelKeys.TakeNew(hashes[0])).Value },
                 async call =>
                 {
                     session.ModelKeys.Take(call.Request.Key!);
+                    call.HasGivenParts = () => Stream is { HasBegun: true };
                     try
                     {
                         return await TryEachAsync(

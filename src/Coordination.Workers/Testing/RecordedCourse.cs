@@ -60,7 +60,7 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
             if (refusal is null && (known is null || move == EffectMove.Conflict))
             {
                 var unused = known is null ? Unused() : calls.FindAll(call => call.State.Key == intent.Key);
-                var difference = Divergence.OfCall(intent, unused, prompts, Ending);
+                var difference = CallDivergence.OfCall(intent, unused, prompts, Ending);
                 throw Raise(
                     intent.Tool.Class == EffectClass.Pure && step is { Failure: null, Output: null }
                         ? difference with
@@ -173,7 +173,7 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
         {
             if (Unused().Find(IsRequired) is { } call)
             {
-                Raise(Divergence.OfSkipped(call, prompts));
+                Raise(CallDivergence.OfSkipped(call, prompts));
             }
             else if (
                 !SkipsEarlierAttempts

@@ -278,7 +278,7 @@ public sealed partial class TestAgentContext : AgentContext
                 Tenant = Tenant,
                 Definition = TestDefinition,
                 Offline = course,
-                Kept = keptExecutions,
+                ReleaseKept = keptExecutions is null ? null : keptExecutions.ReleaseBlocking,
                 SuspendsAtEveryCall = IsAttemptOfRun && SuspendAtEveryCall,
                 InPlaceOfCall = keptExecutions is null || IsAttemptOfRun ? null : _ => session!.ReplayNow("A check makes no call."),
                 DefaultsOfNewStep = EffectiveDefaults,

@@ -22,9 +22,9 @@ public sealed class When_a_prompt_is_edited : IDisposable
     }
 
     [Fact]
-    public async Task An_agent_without_the_option_asks_its_model_and_the_person_again()
+    public async Task An_agent_without_the_option_asks_its_model_and_the_person_again_under_older_defaults()
     {
-        var next = await ApproveAsync(new TestAgentContext { StrictReplay = true }, asksInsideTool: false);
+        var next = await ApproveAsync(new TestAgentContext { Defaults = "0.6" }, asksInsideTool: false);
 
         (await Should.ThrowAsync<InputRequiredException>(RefundAsync(next, "700", asksInsideTool: false))).Question.ShouldContain("700");
 

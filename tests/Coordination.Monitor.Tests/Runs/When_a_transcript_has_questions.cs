@@ -71,11 +71,14 @@ public sealed class When_a_transcript_has_questions
             request.AssistantTurns == 0 ? Reply.ToolCall("refund", $$"""{"order":17,"cents":{{cents}}}""") : Reply.Text("Paid.")
         );
         await using var host = await MonitorHost.EmbeddedAsync(setting =>
+        {
+            // Later defaults keep the answer, so the model would be asked only once.
+            setting.Defaults = "0.6";
             setting.Services = all =>
                 all.AddSingleton(prompt)
                     .AddSingleton(provider.Client(WireFormat.OpenAIChat))
-                    .AddAgent<RefundAgent>("refunds", agent => (agent.KeepPrompts, agent.StrictReplay) = (keepsPrompts, false))
-        );
+                    .AddAgent<RefundAgent>("refunds", agent => (agent.KeepPrompts, agent.StrictReplay) = (keepsPrompts, false));
+        });
         var run = await host.Runs.SubmitAsync(
             Plan.Named("ticket").Step("one", "refunds", new Ticket("Refund.")),
             cancellationToken: Cancel

@@ -152,7 +152,7 @@ public sealed class When_every_step_is_replayed : IDisposable
                     await Act(1);
                     throw new PermanentFailure("It fails.");
                 case "prompt":
-                    await AskAsync(Guid.NewGuid());
+                    await AskAsync(Random.Shared.Next());
                     break;
                 case "effect":
                     await Act(Guid.NewGuid());

@@ -36,7 +36,7 @@ internal sealed class CallResults(StepJournal journal)
         var json = JsonSerializer.Deserialize<JsonElement>(result);
         if (state.Elsewhere is not null)
         {
-            journal.Scheduler.Settings.ChangedPrompts?.Values.NoteResult([json]);
+            journal.Scheduler.ChangedPrompts?.Values.NoteResult([json]);
         }
 
         var loss = ResultSerializer.LossIn(state.Detail, typeof(T));

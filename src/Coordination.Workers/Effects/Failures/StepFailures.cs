@@ -235,6 +235,15 @@ internal sealed class StepFailures(StepJournal journal)
         }
     }
 
+    /// <summary>Closes the failure that has suspended a kept execution at this call, and that the agent has not seen.</summary>
+    public void Forget(string? key)
+    {
+        lock (gate)
+        {
+            open.Remove(key ?? "");
+        }
+    }
+
     /// <summary>Closes and returns the open failures inside a call that has failed, and whose own failure replaces them.</summary>
     public List<EffectFailure> TakeInside(EffectScope call)
     {

@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 namespace Coordination.Workers;
 
 /// <summary>The dates, times and ids that a step has got from its input and its calls. They are read only when a prompt has changed.</summary>
-internal sealed class JournalValues(EffectSession session)
+internal sealed class JournalValues(StepScheduler step, RecordedResults results)
 {
     private readonly HashSet<int> scanned = [];
 
@@ -24,7 +24,7 @@ internal sealed class JournalValues(EffectSession session)
 
     public JsonElement Input { private get; set; }
 
-    private StepHistory History => session.Scheduler.History;
+    private StepHistory History => step.History;
 
     /// <summary>Returns the strings and numbers in a value. A string that is JSON, such as a structured answer, counts with its contents too.</summary>
     public static IEnumerable<string> TextsIn(JsonElement json) =>
@@ -46,11 +46,11 @@ internal sealed class JournalValues(EffectSession session)
     /// <summary>Notes the result that the current call is about to deliver, if a recorded prompt may be compared with it.</summary>
     public void NoteResult(IEnumerable<JsonElement> values)
     {
-        lock (session.Scheduler.Gate)
+        lock (step.Gate)
         {
             if (
-                session.Resumed.Count > 0
-                && session.Scheduler.Current.Call is { } call
+                results.Records().Count > 0
+                && step.Current.Call is { } call
                 && History.Named(RequestKind.Model, JournalKind.ModelName).Count > 0
             )
             {
@@ -110,9 +110,9 @@ internal sealed class JournalValues(EffectSession session)
         ?? (
             request.Kind switch
             {
-                RequestKind.Read or RequestKind.Effect or RequestKind.Model => UntrustedJson.Parse(session.Find(request.Key!)?.Result),
-                RequestKind.Message => UntrustedJson.Parse(session.PayloadOf(request)),
-                RequestKind.Question => session.Settings.Answers.TryGetValue(request.Key!, out var answer) ? answer : null,
+                RequestKind.Read or RequestKind.Effect or RequestKind.Model => UntrustedJson.Parse(results.Find(request.Key!)?.Result),
+                RequestKind.Message => UntrustedJson.Parse(results.PayloadOf(request)),
+                RequestKind.Question => step.Settings.Answers.TryGetValue(request.Key!, out var answer) ? answer : null,
                 RequestKind.Value => JsonSerializer.SerializeToElement(request.Value),
                 _ => (JsonElement?)null,
             }
@@ -132,17 +132,17 @@ internal sealed class JournalValues(EffectSession session)
         if (scanned.Add(0))
         {
             Add([Input], from: 0, kind: null);
-            timestamps.UnionWith(TimestampsIn($"{session.Scheduler.Settings.StartedAt:O}"));
+            timestamps.UnionWith(TimestampsIn($"{step.Settings.StartedAt:O}"));
         }
 
         foreach (var state in History.Requests.Where(state => !scanned.Contains(state.Number)))
         {
             var request = state.Request;
-            if ((state.Completion is not null || request.Kind == RequestKind.Value) && ResultsOf(request) is [_, ..] results)
+            if ((state.Completion is not null || request.Kind == RequestKind.Value) && ResultsOf(request) is [_, ..] given)
             {
                 scanned.Add(state.Number);
                 Add(
-                    request.Kind == RequestKind.Model ? AnswerOf(request) : results,
+                    request.Kind == RequestKind.Model ? AnswerOf(request) : given,
                     (state.FirstCompletedAfter ?? state.Number) + 1,
                     request.Kind
                 );
@@ -150,9 +150,9 @@ internal sealed class JournalValues(EffectSession session)
         }
     }
 
-    private void Add(IEnumerable<JsonElement> results, int from, RequestKind? kind)
+    private void Add(IEnumerable<JsonElement> given, int from, RequestKind? kind)
     {
-        foreach (var text in results.SelectMany(TextsIn))
+        foreach (var text in given.SelectMany(TextsIn))
         {
             timestamps.UnionWith(TimestampsIn(text));
             foreach (

@@ -10,7 +10,7 @@ namespace Coordination.Workers;
 /// 3. the step is held before a new act, a new question or its result has a value that only the new prompt had.
 /// The caller holds the scheduler's lock, except for <see cref="ObjectionToResult"/>.
 /// </summary>
-internal sealed class ChangedPrompts(EffectSession session)
+internal sealed class ChangedPrompts(StepScheduler step, RecordedResults results)
 {
     private readonly List<KeptAnswer> kept = [];
 
@@ -20,17 +20,17 @@ internal sealed class ChangedPrompts(EffectSession session)
     /// <summary>For each recorded prompt, the digests of the values in its messages that come from the input or a result.</summary>
     private readonly Dictionary<RequestState, string[]> sourced = [];
 
-    public JournalValues Values { get; } = new(session);
+    public JournalValues Values { get; } = new(step, results);
 
     public StoredOutlines Outlines => field ??= new(History);
 
-    private StepHistory History => session.Scheduler.History;
+    private StepHistory History => step.History;
 
     /// <summary>A check must report other instructions, because they may be built from state that the replay has lost.</summary>
-    private bool AllowsRewording => session.Settings is { Kept: null, Offline: null };
+    private bool AllowsRewording => step.Settings is { Blocked: null, IsOffline: false };
 
     public bool HasAnswer(RequestState call) =>
-        call.Completion is not null || session.Find(call.Request.Key!)?.Status == EffectStatus.Succeeded;
+        call.Completion is not null || results.Find(call.Request.Key!)?.Status == EffectStatus.Succeeded;
 
     /// <summary>Returns the closest of the recorded prompts that differ from the request only as they may.</summary>
     /// <param name="request">The changed prompt.</param>
@@ -68,7 +68,9 @@ internal sealed class ChangedPrompts(EffectSession session)
         answer.Values.New.ForEach(value => newValues.TryAdd(value.Key, answer));
         if (answer.IsReworded)
         {
-            session.Warn($"The instructions of request {recorded.Number} have changed, and the step has kept the model's recorded answer.");
+            step.Settings.Warn(
+                $"The instructions of request {recorded.Number} have changed, and the step has kept the model's recorded answer."
+            );
         }
     }
 
@@ -82,7 +84,7 @@ internal sealed class ChangedPrompts(EffectSession session)
     /// <summary>The same for the output and the events, on which the step's caller may act.</summary>
     public Nondeterminism? ObjectionToResult(Func<JsonNode> result)
     {
-        lock (session.Scheduler.Gate)
+        lock (step.Gate)
         {
             return kept.Count == 0 ? null : Misuse(use: null, result());
         }
@@ -100,10 +102,10 @@ internal sealed class ChangedPrompts(EffectSession session)
         return
             change is not null
             && History.Find(actual.Number)?.Content is { } content
-            && JournaledPrompts.Of(session.Resumed).Find(recorded.Key!) is { Gap: PromptGap.None } whole
+            && JournaledPrompts.Of(results.Records()).Find(recorded.Key!) is { Gap: PromptGap.None } whole
             ? change with
             {
-                Texts = Divergence.Between(JournalKind.ModelTool, "", Divergence.NodeOf(whole), content()),
+                Texts = Divergence.Between(JournalKind.ModelTool, "", Divergence.NodeOf(whole.ToJson()), content()),
             }
             : change;
     }
@@ -157,7 +159,7 @@ internal sealed class ChangedPrompts(EffectSession session)
             && act.Scope == prompt.Request.Scope
             && (act.Branch ?? "").StartsWith(prompt.Request.Branch ?? "", StringComparison.Ordinal)
             && History.Find(act.Number) is { IsWithdrawn: false, IsExcused: false }
-            && session.Scheduler.Settings.MayHaveActed(act)
+            && step.Settings.MayHaveActed(act)
         );
 
     /// <summary>Finds a kept answer that may belong to this new prompt instead: one that fits it better, or a parallel call's that fits it as well.</summary>
@@ -198,7 +200,7 @@ internal sealed class ChangedPrompts(EffectSession session)
     /// <summary>Whether the recorded answer or the act after it shows that the answer was about a value. A tool call may also have it from another answer.</summary>
     private bool IsCovered(KeptAnswer answer, string value, bool isOfToolCall)
     {
-        var arguments = ActAfter(answer.Recorded) is { Key: { } key } ? UntrustedJson.Parse(session.Find(key)?.Args) : null;
+        var arguments = ActAfter(answer.Recorded) is { Key: { } key } ? UntrustedJson.Parse(results.Find(key)?.Args) : null;
         var prompts = isOfToolCall ? History.Named(RequestKind.Model, JournalKind.ModelName).Reverse() : [answer.Recorded];
         return prompts
             .SelectMany(prompt => Values.AnswerOf(prompt.Request))
@@ -208,6 +210,5 @@ internal sealed class ChangedPrompts(EffectSession session)
     }
 
     private bool IsAccepted(Nondeterminism difference) =>
-        session.Settings.Offline is not null
-        || Nondeterminism.IsAnswered(session.Settings.Answers, Nondeterminism.Continue, difference.Subject);
+        step.Settings.IsOffline || Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.Continue, difference.Subject);
 }
