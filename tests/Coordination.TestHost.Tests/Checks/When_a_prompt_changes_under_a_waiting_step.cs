@@ -252,6 +252,33 @@ public sealed class When_a_prompt_changes_under_a_waiting_step : IDisposable
     }
 
     [Fact]
+    public async Task Another_amount_in_the_instructions_is_held_although_the_payment_spells_it_otherwise()
+    {
+        var run = await Redeployed.OfAsync(Judging("Judge 10.00 EUR.", logs: true), Judging("Judge 90.00 EUR.", logs: true, pays: "9000"));
+
+        run.Hold.ShouldNotBeNull().ShouldContain("message 1 (system) has another text");
+        payments.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_read_that_looks_up_the_new_id_is_held_because_the_payment_may_have_only_its_result()
+    {
+        var run = await Redeployed.OfAsync(Paying(Ada), Paying(Eve));
+
+        run.Hold.ShouldNotBeNull().ShouldContain("the read 'account@1'");
+        payments.ShouldBeEmpty();
+
+        Script Paying(string payee) =>
+            async (_, context, token) =>
+            {
+                await context.Model(model).GetResponseAsync($"Pay {payee}?", cancellationToken: token);
+                await context.AskPersonAsync<bool>("approve", new("Pay?"), token);
+                var iban = await context.Read("account", new { payee }, _ => Task.FromResult($"DE{payee[..4]}"));
+                return await context.Effect("pay", EffectClass.Keyed, new { iban }, (_, _) => PayAsync(iban));
+            };
+    }
+
+    [Fact]
     public async Task The_option_that_keeps_every_answer_marks_the_run()
     {
         var run = await Redeployed.OfAsync(

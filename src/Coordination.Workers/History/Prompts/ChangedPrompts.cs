@@ -7,7 +7,7 @@ namespace Coordination.Workers;
 /// Decides whether a changed prompt keeps its recorded answer, and watches what the step then does (decision 46):
 /// 1. a prompt may differ in dates, times and ids that come from neither the input nor an earlier result;
 /// 2. it may also differ in its instructions, if the answer calls a tool with arguments or a recorded act follows it. That marks the run;
-/// 3. the step is held before a new act, a new question or its result has a value that only the new prompt had.
+/// 3. the step is held before a new call or its result has a value that only the new prompt had.
 /// The caller holds the scheduler's lock, except for <see cref="ObjectionToResult"/>.
 /// </summary>
 internal sealed class ChangedPrompts(StepScheduler step, RecordedResults results)
@@ -47,13 +47,13 @@ internal sealed class ChangedPrompts(StepScheduler step, RecordedResults results
         return [.. similar.Where(one => !(hasUnreworded && one.IsReworded)).Select(one => one.Recorded)];
     }
 
-    /// <summary>No rule can tell a reworded instruction from another payee in it, so a bare verdict is asked again.</summary>
+    /// <summary>No rule can tell a reworded instruction from another payee in it, so a bare verdict is asked again. So is one whose instructions have another number, which an act may spell otherwise.</summary>
     public bool MayKeep(RequestState recorded, Request request) =>
         HasAnswer(recorded)
         && (
             recorded.Request.Outline!.Masked == request.Prompt!.Value.Masked
             || Values.AnswerOf(recorded.Request).Any(content => content.At("arguments").AsMembers().Any())
-            || ActAfter(recorded) is not null
+            || (ActAfter(recorded) is not null && recorded.Request.Outline.Numbers == request.Prompt.Value.Numbers)
         );
 
     public void NoteKept(RequestState recorded, Request request)
@@ -78,7 +78,8 @@ internal sealed class ChangedPrompts(StepScheduler step, RecordedResults results
     public Nondeterminism? Objection(Request request) =>
         kept.Count == 0 ? null
         : request.Prompt is not null ? Rival(request)
-        : request.IsAct || request.Kind is RequestKind.Question or RequestKind.RecordChange ? Misuse(request, request.Content?.Invoke())
+        : request.IsAct || request.Kind is RequestKind.Question or RequestKind.RecordChange or RequestKind.Read
+            ? Misuse(request, request.Content?.Invoke())
         : null;
 
     /// <summary>The same for the output and the events, on which the step's caller may act.</summary>
@@ -184,6 +185,8 @@ internal sealed class ChangedPrompts(StepScheduler step, RecordedResults results
         var ofValues =
             from text in texts
             from value in ChangingValues.In(text).Concat(ChangingValues.InNumbers(text))
+            // A read may search by today's date. One that looks up the new id may return the account that is then paid.
+            where use?.Kind != RequestKind.Read || value.Kind == ValueKind.Id
             from key in value.Keys
             where newValues.ContainsKey(key) && !Values.Explains(value, text, isOfToolCall)
             select Nondeterminism.OfKeptAnswer(newValues[key].Recorded.Number, use, EnumNames.Of(value.Kind), value.Text);

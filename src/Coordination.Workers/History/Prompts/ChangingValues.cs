@@ -62,6 +62,12 @@ internal static partial class ChangingValues
     )]
     private static partial Regex Numeric { get; }
 
+    [GeneratedRegex(@"(?<![\p{L}0-9])[0-9]+|[0-9]{4,}", RegexOptions.None, Timeout.Infinite)]
+    private static partial Regex Digits { get; }
+
+    /// <summary>Returns the digits that may be an amount or an account, which excludes those of dates, times and ids, and of a word such as "v2".</summary>
+    public static IEnumerable<string> OtherNumbersIn(string text) => Digits.Matches(Mask(text, [])).Select(match => match.Value);
+
     /// <summary>Replaces each value with a placeholder, and adds it to the list. A date or a time inside a longer code, such as an invoice number, stays.</summary>
     public static string Mask(string text, List<ChangingValue> found) =>
         IsData(text)

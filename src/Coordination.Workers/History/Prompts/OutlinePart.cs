@@ -32,6 +32,9 @@ internal sealed record OutlinePart(PartRole Role, string Hash, IReadOnlyList<Cha
     /// <summary>The JSON of a system message or of the instructions; undefined for any other part.</summary>
     public JsonElement Instruction { get; private init; }
 
+    /// <summary>The numbers in <see cref="Instruction"/>.</summary>
+    public string Numbers => field ??= string.Join(' ', JournalValues.TextsIn(Instruction).SelectMany(ChangingValues.OtherNumbersIn));
+
     /// <summary>Reads a message of Microsoft.Extensions.AI, or one of a provider's formats.</summary>
     public static OutlinePart OfMessage(JsonElement message) =>
         Of(

@@ -17,6 +17,13 @@ internal sealed class PromptOutline(OutlinePart[] parts)
     /// <inheritdoc cref="StoredOutline.WithoutInstructions"/>
     public string WithoutInstructions { get; } = HashOf(parts.Where(part => !StoredPart.IsInstruction(part.Role)));
 
+    /// <inheritdoc cref="StoredOutline.Numbers"/>
+    public string? Numbers =>
+        parts.Where(part => StoredPart.IsInstruction(part.Role)).Select(part => part.Numbers).Where(numbers => numbers != "").ToList()
+            is [_, ..] all
+            ? Digest.Of(string.Join(' ', all))
+            : null;
+
     /// <param name="frame">The prompt without its messages, in the form of <see cref="PromptHash"/> or of a provider. It is taken apart.</param>
     /// <param name="messages">The messages.</param>
     public static PromptOutline Of(JsonObject frame, IEnumerable<OutlinePart> messages)
@@ -46,6 +53,9 @@ internal sealed class PromptOutline(OutlinePart[] parts)
 /// <param name="Parts">The texts of the <see cref="StoredPart"/>s before and after the shared ones.</param>
 internal sealed record StoredOutline(string Masked, string WithoutInstructions, string[] Parts)
 {
+    /// <summary>Stands for the numbers in the instructions; null if they have none.</summary>
+    public string? Numbers { get; init; }
+
     /// <summary>The earlier request whose parts from <see cref="From"/> up to <see cref="To"/> this prompt has at the same positions.</summary>
     public int Base { get; init; }
     public int From { get; init; }
