@@ -8,6 +8,9 @@ namespace Coordination.Host.TestMode;
 /// <summary>Writes a reply of a test's script as Chat Completions, Responses or Anthropic Messages would. The last segment of the route selects the format.</summary>
 internal sealed class ScriptedReply(JsonElement reply, int number, string? model)
 {
+    /// <summary>A client takes zero for a missing time, and uses its clock instead.</summary>
+    private const int Created = 1;
+
     /// <summary>The usage of every reply, in each direction.</summary>
     private const int Tokens = 10;
 
@@ -109,7 +112,7 @@ internal sealed class ScriptedReply(JsonElement reply, int number, string? model
         {
             id = $"chatcmpl-{number}",
             @object = kind,
-            created = 0,
+            created = Created,
             model,
             choices = new[] { choice },
             usage,
@@ -121,7 +124,7 @@ internal sealed class ScriptedReply(JsonElement reply, int number, string? model
         {
             id = $"resp_{number}",
             @object = "response",
-            created_at = 0,
+            created_at = Created,
             model,
             status,
             output,

@@ -108,8 +108,8 @@ internal sealed class KeptExecutions(Action<StepCommand, string> report, Action<
         executions.ForEach(execution => execution.Release());
     }
 
-    /// <summary>Unwinds the executions of all steps, because another one may be waiting for a lock that they hold.</summary>
-    public void ReleaseBlocking()
+    /// <summary>Unwinds the executions of all steps, because another one may be waiting for a lock that they hold. Returns whether there are any.</summary>
+    public bool ReleaseBlocking()
     {
         List<KeptExecution> holding;
         lock (gate)
@@ -126,6 +126,8 @@ internal sealed class KeptExecutions(Action<StepCommand, string> report, Action<
                 )
             );
         }
+
+        return holding.Count > 0;
     }
 
     public void Dispose()

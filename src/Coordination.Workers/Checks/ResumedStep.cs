@@ -21,12 +21,14 @@ internal sealed class ResumedStep(EffectSession[] executions, IReadOnlyList<Jour
     /// <param name="error">What has ended it otherwise.</param>
     public string? DifferenceFrom(EffectSession other, StepResult? returned, Exception? error)
     {
+        var own = other.Scheduler.Root.EndBeforeHold is { } end ? end.Value : error;
         var ending =
-            error is null ? "(returns)"
-            : error is SuspendSignal or InputRequiredException ? "(waits)"
-            : $"(throws {error.GetType().Name}: {Divergence.Excerpt(error.Message)})";
+            own is null ? "(returns)"
+            : own is SuspendSignal or InputRequiredException ? "(waits)"
+            : $"(throws {own.GetType().Name}: {Divergence.Excerpt(own.Message)})";
         var difference =
             DifferenceOfCalls(other, HistoryChanges.Of(other, records), ending)
+            ?? DifferenceOfDates(other)
             ?? (
                 returned is null || error is not null
                     ? new("output", "Only one of them returns.", Divergence.Json(result.ToNode()["output"]), ending)
@@ -55,6 +57,25 @@ internal sealed class ResumedStep(EffectSession[] executions, IReadOnlyList<Jour
     private static string Shown(Request request, JsonNode? content) =>
         Nondeterminism.Describe(request with { Arguments = null })
         + (content is null || request.Kind == RequestKind.Model ? "" : $" {Divergence.Excerpt(Divergence.Json(content))}");
+
+    /// <summary>A prompt with another date has matched. Two executions at the same time still agree on it, unless one has lost the date.</summary>
+    private Divergence? DifferenceOfDates(EffectSession other) =>
+        (
+            from request in other.ChangedPrompts?.Kept ?? []
+            where
+                !other
+                    .ChangedPrompts!.NewDatesOf(request.Number)
+                    .SequenceEqual(Completed.ChangedPrompts!.NewDatesOf(request.Number), StringComparer.Ordinal)
+            where request.Number > other.Scheduler.ContinuedAfter
+            let recorded = ContentOf(Completed, request)
+            where recorded is not null
+            select Divergence.Between(
+                JournalKind.ModelTool,
+                $"Request {request.Number}, a model call, differs",
+                recorded,
+                ContentOf(other, request)
+            )
+        ).FirstOrDefault();
 
     private Divergence? DifferenceOfCalls(EffectSession other, HistoryChanges changes, string ending)
     {

@@ -88,7 +88,7 @@ internal sealed partial class EffectSession
         return
             settings.SuspendsAtEveryCall
             && call is { IsKnown: false, IsTimeLimit: false, Request: { Scope: null, Kind: not RequestKind.Question } }
-            && Scheduler.Root.HasNewResult
+            && Scheduler.Root is { HasNewResult: true, WasBlocked: false }
             && Policy.HasHistory
             && !IsVote
             ? new Wait.Backoff(journal.Now, "The test suspends the step at every call.")

@@ -106,7 +106,7 @@ internal sealed record SessionSettings
     public Func<EffectIntent, Exception>? InPlaceOfCall { get; init; }
 
     /// <summary>Set while replays are checked, in a test or under <c>dev</c>: unwinds the kept executions, which may hold a lock.</summary>
-    public Action? ReleaseKept { get; init; }
+    public Func<bool>? ReleaseKept { get; init; }
 
     /// <summary>Whether a test suspends the step before each call that follows a new result.</summary>
     public bool SuspendsAtEveryCall { get; init; }

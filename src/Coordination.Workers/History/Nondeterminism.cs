@@ -137,7 +137,9 @@ internal sealed record Nondeterminism(string Subject, string Description, params
             (actual?.Kind == RequestKind.Read || expected.Kind == RequestKind.Read)
             && (actual?.Kind, actual?.Name) != (expected.Kind, expected.Name)
                 ? " If a cache decides whether the agent makes a read, move the cache into the read's function, so that the journal has the value."
-                : prompt?.Cause;
+            : actual is null && expected.Outline is not null && ending.StartsWith("throws", StringComparison.Ordinal)
+                ? PromptChange.MemoryBeforePrompt
+            : prompt?.Cause;
         return new(
             Digest.Of(string.Join(',', required.Select(request => $"{request.Number}"))),
             $"Request {expected.Number} was {Describe(expected)}, and the agent now {now}. "

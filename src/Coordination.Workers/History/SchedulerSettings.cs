@@ -39,8 +39,8 @@ internal sealed record SchedulerSettings
     /// <summary>Set while replays are checked: takes the signal of a suspension, which the code then does not get.</summary>
     public Action<Exception>? Keep { get; init; }
 
-    /// <summary>Set while replays are checked: hears that the code has long awaited something else, such as a lock that a kept execution holds.</summary>
-    public Action? Blocked { get; init; }
+    /// <summary>Set while replays are checked: hears that the code has long awaited something else, such as a lock that a kept execution holds. Returns whether any is kept.</summary>
+    public Func<bool>? Blocked { get; init; }
 
     public bool LogEffectValues { get; init; }
 

@@ -264,8 +264,9 @@ internal class ScopeReplay
     /// only if nothing outside the step depends on the requests that it has left out.
     /// </summary>
     /// <param name="ending">What the agent did, if it makes no new request.</param>
+    /// <param name="hasCrashed">Whether it has thrown an exception other than a declared failure.</param>
     /// <returns>Why the step is held; null if it goes on.</returns>
-    public Nondeterminism? Stalled(string ending)
+    public Nondeterminism? Stalled(string ending, bool hasCrashed)
     {
         if (undelivered.Count > 0)
         {
@@ -280,8 +281,11 @@ internal class ScopeReplay
         var newActs = added.Where(request => request.IsAct).Select(request => request.Name).ToHashSet(StringComparer.Ordinal);
         var lastTimer = missing.FindLast(state => state.Request.Kind is RequestKind.Sleep or RequestKind.Message)?.Number ?? 0;
         var held = missing.FindAll(state => state.IsRequired);
+        var losesAnswer = hasCrashed && added.Count == 0 && missing.Exists(IsAnswered);
         var required =
-            held.Count > 0 ? held : missing.FindAll(state => IsRequired(state, newActs, lastTimer) || IsRemembered(state, added));
+            held.Count > 0
+                ? held
+                : missing.FindAll(state => IsRequired(state, newActs, lastTimer) || IsRemembered(state, added, losesAnswer));
         if (!step.Settings.IsOffline && required.Count > 0)
         {
             var first = missing.Find(state => state.Completion is not null || expected.Contains(state))!.Request;
@@ -366,10 +370,13 @@ internal class ScopeReplay
             var request => step.Settings.HasMessage(request) && !state.FollowsRetry,
         };
 
-    /// <summary>A prompt that repeats what an earlier execution has sent would grow in every replay, and have the model and a person asked again.</summary>
-    private bool IsRemembered(RequestState state, List<Request> added) =>
-        state is { Request.IsPrompt: true, Completion: not null, FollowsRetry: false }
-        && added.Exists(request => step.ChangedPrompts?.Outlines.ShowMemory(state.Request, request) is true);
+    /// <summary>
+    /// A prompt that repeats what an earlier execution has sent would grow in every replay, and have the model and a person asked again. A framework may also
+    /// refuse such a prompt, and the step would then fail although a person has answered.
+    /// </summary>
+    private bool IsRemembered(RequestState state, List<Request> added, bool losesAnswer) =>
+        state is { Request.Outline: not null, Completion: not null, FollowsRetry: false }
+        && (losesAnswer || added.Exists(request => step.ChangedPrompts!.Outlines.ShowMemory(state.Request, request)));
 
     private bool IsAnswered(RequestState state) =>
         state.Request is { Kind: RequestKind.Question, Key: { } id } && step.Settings.Answers.ContainsKey(id);

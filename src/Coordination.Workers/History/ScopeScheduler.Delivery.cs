@@ -221,7 +221,8 @@ internal sealed partial class ScopeScheduler
             : thrown is null ? "returns"
             : $"throws {thrown.GetType().Name}";
         stalled = (stalled.Total + Step.Elapsed - (ActiveAt > stalled.Until ? ActiveAt : stalled.Until), Step.Elapsed);
-        Hold(Replay.Stalled(ending));
+        EndBeforeHold = hasReturned && !Settings.Suspension.IsRaised ? new(thrown) : null;
+        Hold(Replay.Stalled(ending, hasCrashed: thrown is not (null or PermanentFailure)));
         Wake();
         return null;
     }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Coordination.Workers;
 
 // While replays are checked, a suspended execution is kept instead of unwound, and later continues against the finished history. The caller holds the lock.
@@ -16,6 +18,12 @@ internal sealed partial class ScopeScheduler
 
     /// <summary>Whether the execution was kept, and now only checks the history.</summary>
     public bool IsContinued { get; private set; }
+
+    /// <summary>Has the code's exception, or null for a result, if the code had ended when its replay last stalled.</summary>
+    public StrongBox<Exception?>? EndBeforeHold { get; private set; }
+
+    /// <summary>Whether kept executions were unwound for this code. A test then stops suspending it at every call, because each would block the next.</summary>
+    public bool WasBlocked { get; private set; }
 
     /// <summary>Whether another execution has run the code this far.</summary>
     public bool IsReplaying => !Replay.IsOver || IsContinued;
@@ -115,7 +123,7 @@ internal sealed partial class ScopeScheduler
 
         if (!IsBusy && Step.Elapsed - ActiveAt > (Caller is null ? BlockedByKeptAfter.Agent : BlockedByKeptAfter.Function))
         {
-            blocked();
+            Step.Root.WasBlocked |= blocked();
         }
 
         return Poll();

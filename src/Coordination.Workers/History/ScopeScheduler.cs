@@ -76,7 +76,7 @@ internal sealed partial class ScopeScheduler
         }
         else if (recorded is not null)
         {
-            recorded.Content = Settings.Keep is null ? null : request.Content;
+            recorded.Content = Settings.Blocked is null ? null : request.Content;
             Step.Repeated?.Invoke(recorded);
             return recorded;
         }
@@ -120,7 +120,7 @@ internal sealed partial class ScopeScheduler
             }
         );
         var added = Step.History.Find(request.Number)!;
-        added.Content = Replay.IsOver && Settings.Keep is null ? null : content;
+        added.Content = Replay.IsOver && Settings.Blocked is null ? null : content;
         return added;
     }
 

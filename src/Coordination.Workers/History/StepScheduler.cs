@@ -51,6 +51,9 @@ internal sealed class StepScheduler
     /// <summary>While replays are checked, the tools whose functions the agent's own code has called, in order.</summary>
     public List<string> CalledFunctions { get; } = [];
 
+    /// <summary>The last request that a continued execution had made before it was kept; 0 for any other execution.</summary>
+    public int ContinuedAfter { get; private set; }
+
     /// <summary>The execution's clock.</summary>
     public TimeSpan Elapsed => Settings.Time.GetElapsedTime(startedAt);
 
@@ -129,6 +132,7 @@ internal sealed class StepScheduler
     public void Continue(IEnumerable<HistoryEntry> later)
     {
         var known = History.InScope(null).Count;
+        ContinuedAfter = History.LastNumber;
         Load(later);
         Settings.WaitEndsAt = null;
         Root.Continue([.. History.InScope(null).Skip(known)]);

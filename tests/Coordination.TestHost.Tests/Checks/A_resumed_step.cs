@@ -141,6 +141,73 @@ public sealed class A_resumed_step
         calls.ShouldBeEmpty();
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Whose_prompt_lacks_a_date_that_a_function_has_assigned_is_reported(bool onHost)
+    {
+        using var model = new FakeModel("yes");
+
+        var fault = await Should.ThrowAsync<InvalidOperationException>(
+            RunAsync(
+                onHost,
+                async (_, context, token) =>
+                {
+                    var due = "2001-01-01";
+                    await context.Read("terms", null, _ => Task.FromResult((due = "2001-03-15").Length));
+                    await WaitAsync("question", context);
+                    return (await context.Model(model).GetResponseAsync($"It is due on {due}.", cancellationToken: token)).Text;
+                }
+            )
+        );
+
+        fault.Message.ShouldContain("without the interruption: \"It is due on 2001-03-15.\"");
+    }
+
+    [Fact]
+    public async Task That_makes_a_call_at_which_the_uninterrupted_one_throws_is_told_that_exception()
+    {
+        var fault = await Should.ThrowAsync<InvalidOperationException>(
+            OnHostAsync(
+                async (_, context, _) =>
+                {
+                    var isBlocked = false;
+                    await context.Read("sanctions", null, _ => Task.FromResult(isBlocked = true));
+                    await WaitAsync("question", context);
+                    return isBlocked ? throw new FormatException("Blocked.") : await PayAsync(context, 5);
+                }
+            )
+        );
+
+        fault.Message.ShouldContain("without the interruption: (throws FormatException: Blocked.)");
+    }
+
+    [Fact]
+    public async Task That_makes_every_call_inside_a_shared_lock_is_suspended_at_only_one()
+    {
+        using var shared = new SemaphoreSlim(1);
+        ConcurrentDictionary<AgentContext, bool> executions = [];
+
+        await RunAsync(
+            onHost: false,
+            async (_, context, token) =>
+            {
+                executions[context] = true;
+                foreach (var index in Enumerable.Range(0, 6))
+                {
+                    await shared.WaitAsync(token);
+                    await ((Task)context.Read("rate", index, _ => NoteAsync("read"))).ConfigureAwait(
+                        ConfigureAwaitOptions.SuppressThrowing
+                    );
+                    shared.Release();
+                }
+
+                return "done";
+            },
+            suspends: true
+        );
+
+        (calls.Count, executions.Count).ShouldBe((6, 3));
+    }
+
     [Fact]
     public async Task That_lacks_a_variable_which_its_checkpoint_does_not_save_is_reported()
     {

@@ -224,18 +224,6 @@ public sealed class When_a_prompt_changes_under_a_waiting_step : IDisposable
         run.Marks.ShouldHaveSingleItem().ShouldContain("The instructions of request 1 have changed");
         (run.Result, model.Prompts.Count).ShouldBe(("yes", 2));
         payments.ShouldBe(["500"]);
-
-        Script Refunding(string instructions) =>
-            async (_, context, token) =>
-            {
-                var refund = AIFunctionFactory.Create((int cents) => PayAsync($"{cents}"), "refund", instructions);
-                var options = new ChatOptions
-                {
-                    Instructions = instructions,
-                    Tools = [context.Tool(refund, new EffectTool("refund", EffectClass.Keyed), new ToolApproval(() => true))],
-                };
-                return (await context.ToolLoop(model).GetResponseAsync("Refund me.", options, token)).Text;
-            };
     }
 
     [Theory, InlineData(true, "paid"), InlineData(false, null)]
@@ -243,12 +231,39 @@ public sealed class When_a_prompt_changes_under_a_waiting_step : IDisposable
         (await Redeployed.OfAsync(Judging("Judge.", logs: logs), Judging("Judge well.", logs: logs))).Result.ShouldBe(result);
 
     [Fact]
-    public async Task Another_payee_in_the_instructions_is_held_although_a_recorded_act_follows()
+    public async Task After_such_a_verdict_a_new_act_may_have_only_the_values_of_the_recorded_one()
     {
-        var run = await Redeployed.OfAsync(Judging("Judge Ada.", logs: true), Judging("Judge Eve.", logs: true, pays: "Eve"));
+        var run = await Redeployed.OfAsync(Judging("Judge ada.", logs: true), Judging("Judge eve.", logs: true, pays: "DE99"));
 
-        run.Hold.ShouldNotBeNull().ShouldContain("now has the new one, Eve");
+        run.Hold.ShouldNotBeNull().ShouldContain("now has the new one, DE99");
         payments.ShouldBeEmpty();
+    }
+
+    [
+        Theory,
+        InlineData("Refund Ada.", "Refund Eve."),
+        InlineData("Refund at most 500.", "Refund at most 100."),
+        InlineData("Write to a@x.test.", "Write to e@x.test.")
+    ]
+    public async Task Another_name_or_number_in_the_instructions_voids_an_approval_because_the_tool_may_have_it_too(
+        string before,
+        string after
+    )
+    {
+        var run = await Redeployed.OfAsync(Refunding(before), Refunding(after));
+
+        run.Question.ShouldNotBeNull().Question.ShouldContain("May the agent call refund");
+        payments.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_memory_that_makes_the_framework_throw_holds_the_step_and_is_named()
+    {
+        var executions = 0;
+        Script script = async (job, context, token) =>
+            ++executions > 1 ? throw new FormatException("A tool call has no result.") : await Judging("Judge.")(job, context, token);
+
+        (await Redeployed.OfAsync(script, script)).Hold.ShouldNotBeNull().ShouldContain("a framework's memory");
     }
 
     [Fact]
@@ -355,9 +370,21 @@ public sealed class When_a_prompt_changes_under_a_waiting_step : IDisposable
             await context
                 .Model(model)
                 .GetResponseAsync([new(ChatRole.System, system), new(ChatRole.User, $"Pay {subject}?")], cancellationToken: token);
-            await (logs ? context.Effect("log", EffectClass.Keyed, null, (_, _) => Task.CompletedTask) : Task.CompletedTask);
+            await (logs ? context.Effect("log", EffectClass.Keyed, new { of = "bill" }, (_, _) => Task.CompletedTask) : Task.CompletedTask);
             await context.AskPersonAsync<bool>("approve", new("Pay?"), token);
             return await context.Effect("pay", EffectClass.Keyed, new { pays }, (_, _) => PayAsync(pays));
+        };
+
+    private Script Refunding(string instructions) =>
+        async (_, context, token) =>
+        {
+            var refund = AIFunctionFactory.Create((int cents) => PayAsync($"{cents}"), "refund", instructions);
+            var options = new ChatOptions
+            {
+                Instructions = instructions,
+                Tools = [context.Tool(refund, new EffectTool("refund", EffectClass.Keyed), new ToolApproval(() => true))],
+            };
+            return (await context.ToolLoop(model).GetResponseAsync("Refund me.", options, token)).Text;
         };
 
     private Task<string> PayAsync(string payment)

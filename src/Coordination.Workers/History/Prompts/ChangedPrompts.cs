@@ -20,6 +20,9 @@ internal sealed class ChangedPrompts(StepScheduler step, RecordedResults results
     /// <summary>For each recorded prompt, the digests of the values in its messages that come from the input or a result.</summary>
     private readonly Dictionary<RequestState, string[]> sourced = [];
 
+    /// <summary>The recorded prompts whose answers changed ones have got.</summary>
+    public IEnumerable<Request> Kept => kept.Select(answer => answer.Recorded.Request);
+
     public JournalValues Values { get; } = new(step, results);
 
     public StoredOutlines Outlines => field ??= new(History);
@@ -47,14 +50,32 @@ internal sealed class ChangedPrompts(StepScheduler step, RecordedResults results
         return [.. similar.Where(one => !(hasUnreworded && one.IsReworded)).Select(one => one.Recorded)];
     }
 
-    /// <summary>No rule can tell a reworded instruction from another payee in it, so a bare verdict is asked again. So is one whose instructions have another number, which an act may spell otherwise.</summary>
+    /// <summary>
+    /// No rule can tell a reworded instruction from another payee in it, so a bare verdict is asked again. Another number or name is no mere rewording,
+    /// because a function may have that value without an argument.
+    /// </summary>
     public bool MayKeep(RequestState recorded, Request request) =>
         HasAnswer(recorded)
         && (
             recorded.Request.Outline!.Masked == request.Prompt!.Value.Masked
-            || Values.AnswerOf(recorded.Request).Any(content => content.At("arguments").AsMembers().Any())
-            || (ActAfter(recorded) is not null && recorded.Request.Outline.Numbers == request.Prompt.Value.Numbers)
+            || (
+                recorded.Request.Outline.Particulars == request.Prompt.Value.Particulars
+                && (CallsTool(recorded) || ActAfter(recorded) is not null)
+            )
         );
+
+    /// <summary>Returns the dates that a replay's prompt has instead of recorded ones, unless the clock may have supplied them.</summary>
+    public IEnumerable<string> NewDatesOf(int request)
+    {
+        var now = TimeProvider.System.GetUtcNow();
+        var recent = ((DateTimeOffset[])[now, step.Settings.Now()]).SelectMany(at =>
+            ChangingValues.In($"{at.AddDays(-1):O} {at:O} {at.AddDays(1):O}")
+        );
+        var dates = kept.Where(answer => answer.Recorded.Number == request)
+            .SelectMany(answer => answer.Values.New)
+            .Where(value => value.Kind == ValueKind.Date);
+        return dates.Select(date => date.Key).Except(recent.SelectMany(date => date.Keys), StringComparer.Ordinal);
+    }
 
     public void NoteKept(RequestState recorded, Request request)
     {
@@ -142,6 +163,9 @@ internal sealed class ChangedPrompts(StepScheduler step, RecordedResults results
         return Array.TrueForAll(own, keys.Contains);
     }
 
+    private bool CallsTool(RequestState prompt) =>
+        Values.AnswerOf(prompt.Request).Any(content => content.At("arguments").AsMembers().Any());
+
     private KeptAnswer Compare(RequestState recorded, Request request) => new(recorded, request, Outlines.PartsOf(recorded.Request));
 
     private bool IsSimilar(KeptAnswer answer) =>
@@ -194,8 +218,10 @@ internal sealed class ChangedPrompts(StepScheduler step, RecordedResults results
             from answer in kept
             where answer.IsReworded && use?.Kind != RequestKind.Question
             let instructions = string.Join('\n', answer.NewInstructions)
+            // A verdict names nothing, so any value of an act may stand for another payee.
+            let suspectsAll = use is { IsAct: true } && !CallsTool(answer.Recorded)
             from text in texts
-            where !string.IsNullOrWhiteSpace(text) && HasWord(instructions, text) && !IsCovered(answer, text, isOfToolCall)
+            where !string.IsNullOrWhiteSpace(text) && (suspectsAll || HasWord(instructions, text)) && !IsCovered(answer, text, isOfToolCall)
             select Nondeterminism.OfKeptAnswer(answer.Recorded.Number, use, "value in its instructions", text);
         return ofValues.Concat(ofInstructions).FirstOrDefault(difference => !IsAccepted(difference));
     }

@@ -62,11 +62,16 @@ internal static partial class ChangingValues
     )]
     private static partial Regex Numeric { get; }
 
-    [GeneratedRegex(@"(?<![\p{L}0-9])[0-9]+|[0-9]{4,}", RegexOptions.None, Timeout.Infinite)]
-    private static partial Regex Digits { get; }
+    /// <summary>A number that is no suffix like that of "v2", an address, or a capitalized word or a currency's code inside a sentence.</summary>
+    [GeneratedRegex(
+        @"(?<![\p{L}0-9])[0-9]+|[0-9]{4,}|(?<![\w.+-])[\w.+-]+(?:@|://)[^\s""]+|(?<=[\p{L}0-9,:=] [""'(]?)\p{Lu}(?:\p{Ll}+|\p{Lu}{2})\b",
+        RegexOptions.None,
+        Timeout.Infinite
+    )]
+    private static partial Regex Particular { get; }
 
-    /// <summary>Returns the digits that may be an amount or an account, which excludes those of dates, times and ids, and of a word such as "v2".</summary>
-    public static IEnumerable<string> OtherNumbersIn(string text) => Digits.Matches(Mask(text, [])).Select(match => match.Value);
+    /// <summary>Returns what may be an amount, an account or a name, other than dates, times and ids.</summary>
+    public static IEnumerable<string> ParticularsIn(string text) => Particular.Matches(Mask(text, [])).Select(match => match.Value);
 
     /// <summary>Replaces each value with a placeholder, and adds it to the list. A date or a time inside a longer code, such as an invoice number, stays.</summary>
     public static string Mask(string text, List<ChangingValue> found) =>

@@ -32,8 +32,8 @@ internal sealed record OutlinePart(PartRole Role, string Hash, IReadOnlyList<Cha
     /// <summary>The JSON of a system message or of the instructions; undefined for any other part.</summary>
     public JsonElement Instruction { get; private init; }
 
-    /// <summary>The numbers in <see cref="Instruction"/>.</summary>
-    public string Numbers => field ??= string.Join(' ', JournalValues.TextsIn(Instruction).SelectMany(ChangingValues.OtherNumbersIn));
+    /// <summary>The numbers, addresses and names in <see cref="Instruction"/>.</summary>
+    public string Particulars => field ??= string.Join(' ', JournalValues.TextsIn(Instruction).SelectMany(ChangingValues.ParticularsIn));
 
     /// <summary>Reads a message of Microsoft.Extensions.AI, or one of a provider's formats.</summary>
     public static OutlinePart OfMessage(JsonElement message) =>

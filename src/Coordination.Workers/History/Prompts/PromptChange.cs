@@ -9,6 +9,9 @@ internal sealed record PromptChange(string Parts, string? Cause)
         " The new prompt repeats messages of the earlier execution, so a framework's memory has outlived it: a session, a checkpointer or a list "
         + "outside the agent. Create that memory inside the agent, and keep the history of a chat in the context's conversation.";
 
+    public const string MemoryBeforePrompt =
+        " If the code is unchanged, a framework's memory may have outlived the earlier execution: a session or a checkpointer. Create it inside the agent.";
+
     private const string Values =
         " Its answer is not kept, because the old or the new value comes from the input or a result, or because several calls at its position fit. "
         + "Take today's date from the step's start time, and ids from the context.";

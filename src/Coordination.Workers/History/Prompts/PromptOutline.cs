@@ -17,9 +17,9 @@ internal sealed class PromptOutline(OutlinePart[] parts)
     /// <inheritdoc cref="StoredOutline.WithoutInstructions"/>
     public string WithoutInstructions { get; } = HashOf(parts.Where(part => !StoredPart.IsInstruction(part.Role)));
 
-    /// <inheritdoc cref="StoredOutline.Numbers"/>
-    public string? Numbers =>
-        parts.Where(part => StoredPart.IsInstruction(part.Role)).Select(part => part.Numbers).Where(numbers => numbers != "").ToList()
+    /// <inheritdoc cref="StoredOutline.Particulars"/>
+    public string? Particulars =>
+        parts.Where(part => StoredPart.IsInstruction(part.Role)).Select(part => part.Particulars).Where(found => found != "").ToList()
             is [_, ..] all
             ? Digest.Of(string.Join(' ', all))
             : null;
@@ -53,8 +53,8 @@ internal sealed class PromptOutline(OutlinePart[] parts)
 /// <param name="Parts">The texts of the <see cref="StoredPart"/>s before and after the shared ones.</param>
 internal sealed record StoredOutline(string Masked, string WithoutInstructions, string[] Parts)
 {
-    /// <summary>Stands for the numbers in the instructions; null if they have none.</summary>
-    public string? Numbers { get; init; }
+    /// <summary>Stands for the numbers, addresses and names in the instructions; null if they have none.</summary>
+    public string? Particulars { get; init; }
 
     /// <summary>The earlier request whose parts from <see cref="From"/> up to <see cref="To"/> this prompt has at the same positions.</summary>
     public int Base { get; init; }

@@ -31,7 +31,7 @@ internal sealed class StoredOutlines(StepHistory history)
             [.. parts[..from].Concat(parts[to..]).Select(part => part.Text)]
         )
         {
-            Numbers = prompt.Numbers,
+            Particulars = prompt.Particulars,
             Base = to == 0 ? 0 : Bases[index].Number,
             From = from,
             To = to,
