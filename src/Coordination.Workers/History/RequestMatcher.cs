@@ -106,6 +106,7 @@ internal class RequestMatcher
     /// <summary>Returns the recorded request, or null if the request is new.</summary>
     public virtual RequestState? Match(Request request)
     {
+        superseded = null;
         var skip = request.Kind == RequestKind.CheckpointRead ? null : skips.GetValueOrDefault(request.After);
         var found = skip is null ? null : First(byPlace.GetValueOrDefault((skip.Checkpoint.Number, request.Identity)), request);
         foreach (var checkpoint in skip?.Enclosing ?? [])

@@ -65,7 +65,7 @@ internal sealed record OutlinePart(PartRole Role, string Hash, IReadOnlyList<Cha
         return new(role, digest, values) { Instruction = StoredPart.IsInstruction(role) ? json.Clone() : default };
     }
 
-    /// <summary>Members count in the order of their names, so that the position of a value in the list stands for its place.</summary>
+    /// <summary>Hashes JSON with its members sorted by name, so that two prompts list their masked values in the same order.</summary>
     private static void Append(IncrementalHash hash, JsonElement json, List<ChangingValue>? found)
     {
         var text = json.ValueKind switch
