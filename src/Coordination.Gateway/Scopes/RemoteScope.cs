@@ -224,6 +224,7 @@ internal sealed class RemoteScope
                 flow,
                 _ =>
                 {
+                    CallingAgent.Name = request.Json.TextOrNull("agent");
                     Dispatch(request);
                     flows[request.Id] = request.Flow ?? ExecutionContext.Capture()!;
                 },

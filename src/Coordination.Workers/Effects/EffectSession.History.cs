@@ -65,6 +65,11 @@ internal sealed partial class EffectSession : IStepCommands
             Unrecorded.BeforeActOrWait();
         }
 
+        if (request.Kind is RequestKind.Model or RequestKind.Read or RequestKind.Effect && CallingAgent.Name is { } agent)
+        {
+            request = request with { Agent = agent };
+        }
+
         var flow = Scheduler.Current;
         if (flow.TimeLimit.CanBeCanceled)
         {

@@ -50,6 +50,9 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
     /// <summary>What a model is asked for: text, JSON of a named type, tool calls or an embedding. Null in the records of release 0.4.</summary>
     public string? Form { get; init; }
 
+    /// <summary>The <see cref="CallingAgent"/> of a model call, a read or an effect. A replay ignores it. Operators read it with <see cref="Key"/>.</summary>
+    public string? Agent { get; init; }
+
     /// <summary>The earlier requests whose results the same execution gave to requests equal to this one. A replay must match them first.</summary>
     public int[]? KeptEquals { get; init; }
 
