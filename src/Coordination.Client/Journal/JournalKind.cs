@@ -63,6 +63,9 @@ internal static partial class JournalKind
     /// <summary>The tool of a decision whose detail is the key of a tool call that has ended its loop.</summary>
     public const string LoopEndTool = "loop-end";
 
+    /// <summary>The tool of a decision whose result is what a tool's function has noted. It has the call's key, and its hash is the request's number.</summary>
+    public const string NotesTool = "notes";
+
     /// <summary>The tool of a decision with the judgement of a model's response.</summary>
     public const string QualityTool = "quality";
 
@@ -93,6 +96,8 @@ internal static partial class JournalKind
 
     public static bool IsRequest(JournalRecord record) =>
         record is { Kind: Decision, Key: null, Tool: RequestTool, ArgsHash: not null, Args: not null };
+
+    public static bool IsNotes(JournalRecord record) => record is { Kind: Decision, Key: not null, Tool: NotesTool };
 
     public static bool IsQuestionNumber(JournalRecord record) => record is { Kind: Decision, Key: null, Tool: QuestionTool };
 

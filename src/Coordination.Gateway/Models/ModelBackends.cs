@@ -39,6 +39,9 @@ internal sealed class ModelBackends : IDisposable
         http = new HttpClient(new EffectHttpHandler(handler)) { Timeout = Timeout.InfiniteTimeSpan };
     }
 
+    /// <summary>Whether the backends are a test's scripts, each of which stands for any address.</summary>
+    public bool IsScripted { get; init; }
+
     public IEnumerable<string> Names => backends.Keys;
 
     /// <exception cref="ArgumentException">A variable is invalid.</exception>
@@ -51,14 +54,7 @@ internal sealed class ModelBackends : IDisposable
     {
         if (!backends.TryGetValue(name, out var backend))
         {
-            // A replay sends no request, so it has the recorded outcome whichever backends the gateway has today.
-            var refused = call with
-            {
-                CheckOptions = () => throw Unknown(name),
-            };
-            return defaults.HonorsClientOptions
-                ? Checked(new WireChatClient(http, new ModelServer(name, new Uri("http://gateway.invalid")), refused, model: null), call)
-                : throw Unknown(name);
+            return Refusing(name, call, defaults, () => Unknown(name));
         }
 
         (string Backend, string? Model)[] chain =
@@ -91,7 +87,26 @@ internal sealed class ModelBackends : IDisposable
         }
     }
 
+    /// <summary>Like <see cref="ClientFor"/>, for the one backend whose URL is a client's base URL. No request goes to an address that no backend has.</summary>
+    public IChatClient ClientAt(string address, WireCall call, ReleaseDefaults defaults, Action<string> refuse)
+    {
+        var wanted = new ClientAddress(address, call);
+        List<string> names = [.. backends.Where(backend => IsScripted || wanted.Is(backend.Value.Url)).Select(backend => backend.Key)];
+        return names is [var name]
+            ? ClientFor(name, call, defaults, refuse)
+            : Refusing("unknown", call, defaults, () => new PermanentFailure(names is [] ? wanted.Unknown : wanted.Ambiguous(names)));
+    }
+
     public void Dispose() => http.Dispose();
+
+    /// <summary>A replay sends no request, so it has the recorded outcome whichever backends the gateway has today.</summary>
+    private IChatClient Refusing(string name, WireCall call, ReleaseDefaults defaults, Func<PermanentFailure> failure)
+    {
+        var refused = call with { CheckOptions = () => throw failure() };
+        return defaults.HonorsClientOptions
+            ? Checked(new WireChatClient(http, new ModelServer(name, new Uri("http://gateway.invalid")), refused, model: null), call)
+            : throw failure();
+    }
 
     private static IChatClient Checked(IChatClient client, WireCall call) =>
         call.Schema is null ? client : new CheckedChatClient(client, StructuredAnswers.RecordedProblem) { StreamsLive = true };

@@ -87,8 +87,11 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
             Schema = session.Defaults.RepairsStructuredOutput ? wire.AnswerSchema : null,
             Seen = session.Defaults.HonorsClientOptions ? relay.Seen : null,
         };
+        Action<string> refuse = refusal => Refuse(session, refusal);
         using var model = request.Context.Model(
-            backends.ClientFor(json.Text("backend"), call, session.Defaults, refusal => Refuse(session, refusal))
+            json.Member("backend") is null && json.TextOrNull("address") is { } address
+                ? backends.ClientAt(address, call, session.Defaults, refuse)
+                : backends.ClientFor(json.Text("backend"), call, session.Defaults, refuse)
         );
         List<AIContent> contents = [];
         RecordedBody body;

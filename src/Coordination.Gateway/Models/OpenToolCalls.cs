@@ -16,6 +16,12 @@ internal sealed class OpenToolCalls(RemoteExecution execution)
 
     /// <summary>For each open call, <see cref="Unmatched"/> at the time of its answer.</summary>
     private readonly Dictionary<FunctionInvocationContext, int> unmatchedBefore = [];
+
+    /// <summary>The calls that a framework has asked a person about, and whether that person has approved them.</summary>
+    private readonly Dictionary<FunctionInvocationContext, bool> asked = [];
+
+    /// <summary>The calls that have certainly failed, each with the key of its request. A framework that resumes such a call names another key.</summary>
+    private readonly List<(FunctionInvocationContext Call, string? Key)> failed = [];
     private int matched;
 
     /// <summary>The number of journaled requests that have served no known call.</summary>
@@ -61,22 +67,74 @@ internal sealed class OpenToolCalls(RemoteExecution execution)
     }
 
     /// <summary>Takes the latest call of this tool, preferably one with these arguments; null if the agent's own code calls it.</summary>
-    public FunctionInvocationContext? Take(string name, JsonElement arguments)
+    public FunctionInvocationContext? Take(string name, JsonElement arguments, string? key)
     {
-        var position = FlowPosition.Current;
         lock (gate)
         {
-            var named = open.FindAll(one => one.At == position && one.Call.CallContent.Name == name).ConvertAll(one => one.Call);
+            var named = Named(name);
+            var resumed = failed.FindLastIndex(one =>
+                key is not null && one.Key != key && one.Call.CallContent.Name == name && IsPassed(one.Call, arguments)
+            );
             // The program may have added defaults or converted values.
-            var found = named.Find(call => call.CallContent.Arguments?.All(IsPassed) is true) ?? named.FirstOrDefault();
+            var found = named.Find(call => IsPassed(call, arguments));
+            if (found is null && resumed >= 0)
+            {
+                found = failed[resumed].Call;
+                failed.RemoveAt(resumed);
+                matched++;
+                return found;
+            }
+
+            found ??= named.FirstOrDefault();
             open.RemoveAll(one => one.Call == found);
             matched += found is not null && unmatchedBefore.Remove(found) ? 1 : 0;
             return found;
         }
+    }
 
-        bool IsPassed(KeyValuePair<string, object?> given) =>
-            arguments.TryGetProperty(given.Key, out var passed)
-            && JsonElement.DeepEquals(passed, given.Value as JsonElement? ?? JsonMembers.Null);
+    public void Failed(FunctionInvocationContext call, string? key)
+    {
+        lock (gate)
+        {
+            failed.Add((call, key));
+        }
+    }
+
+    /// <summary>Returns the open call that a framework's question is about; null if no model has made it.</summary>
+    public FunctionInvocationContext? Ask(string name, JsonElement arguments, string? callId)
+    {
+        lock (gate)
+        {
+            var equal = Named(name).FindAll(call => !asked.ContainsKey(call) && IsPassed(call, arguments));
+            var found = equal.Find(call => call.CallContent.CallId == callId) ?? equal.FirstOrDefault();
+            if (found is not null)
+            {
+                asked[found] = false;
+            }
+
+            return found;
+        }
+    }
+
+    /// <summary>A rejected call is never made, so no later request takes it for its own.</summary>
+    public void Answered(FunctionInvocationContext? call, bool isApproved)
+    {
+        lock (gate)
+        {
+            if (call is not null && !(asked[call] = isApproved))
+            {
+                open.RemoveAll(one => one.Call == call);
+                unmatchedBefore.Remove(call);
+            }
+        }
+    }
+
+    public bool IsApproved(FunctionInvocationContext call)
+    {
+        lock (gate)
+        {
+            return asked.GetValueOrDefault(call);
+        }
     }
 
     /// <summary>
@@ -96,6 +154,19 @@ internal sealed class OpenToolCalls(RemoteExecution execution)
             var calls = answered.Where(call => call.Value == Unmatched - 1).Select(call => call.Key.CallContent);
             return [.. calls.Where(call => !Handoffs.Is(call, reported[call.CallId].Last())).Select(call => call.Name)];
         }
+    }
+
+    private static bool IsPassed(FunctionInvocationContext call, JsonElement arguments) =>
+        call.CallContent.Arguments?.All(given =>
+            arguments.TryGetProperty(given.Key, out var passed)
+            && JsonElement.DeepEquals(passed, given.Value as JsonElement? ?? JsonMembers.Null)
+        )
+            is true;
+
+    private List<FunctionInvocationContext> Named(string name)
+    {
+        var position = FlowPosition.Current;
+        return open.FindAll(one => one.At == position && one.Call.CallContent.Name == name).ConvertAll(one => one.Call);
     }
 
     private sealed record FlowPosition(ScopeScheduler? Scope, string? Branch)

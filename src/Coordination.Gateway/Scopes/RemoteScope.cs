@@ -259,6 +259,7 @@ internal sealed class RemoteScope
 
             if (isCall)
             {
+                ToolNotes.Write(request.Json.Member("notes"));
                 EffectScope.Current?.Guard?.NoteReported(request.Json.Flag("randomKey"), request.Json.Flag("resent"));
             }
 

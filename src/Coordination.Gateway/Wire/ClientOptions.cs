@@ -102,7 +102,12 @@ internal sealed record ClientOptions
             var shown = Text.Bounded(name, 100);
             yield return name == "host" ? $"A client cannot change the provider's address. Set {server.Variable("URL")}."
             : KeyHeaders.Contains(name) || name == server.KeyHeader
-                ? $"A client cannot send a key in '{shown}'. Set {server.Variable("KEY")}."
+                ? $"A client cannot send a key in '{shown}'. Remove the key from the client"
+                    + (
+                        server.Key() is null
+                            ? $", and set {server.Variable("KEY")}."
+                            : $": the gateway sends that of {server.Variable("KEY")}."
+                    )
             : server.Headers.Any(own => own.Name == name) ? $"A client cannot replace the header '{shown}' of {server.Variable("HEADERS")}."
             : !IsHeaderValue(value) ? $"The header '{shown}' must be printable ASCII."
             : $"The backend does not allow the header '{shown}'. Add it to {server.Variable("ALLOWED_HEADERS")}.";

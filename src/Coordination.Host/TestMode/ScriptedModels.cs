@@ -25,7 +25,7 @@ internal sealed class ScriptedModels : HttpMessageHandler
             name => $"http://scripted.invalid/{name}",
             StringComparer.Ordinal
         );
-        return services.AddSingleton(new ModelBackends(addresses, this));
+        return services.AddSingleton(new ModelBackends(addresses, this) { IsScripted = true });
     }
 
     public IReadOnlyList<JsonElement> RequestsOf(string backend) =>

@@ -75,6 +75,7 @@ internal sealed record ReleaseDefaults(string Release)
             KeepsScalarsOfResponses = true,
             ComparesResumedSteps = true,
             OutlinesPrompts = true,
+            RestoresToolContexts = true,
         };
 
     public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Release06, Newest];
@@ -89,6 +90,7 @@ internal sealed record ReleaseDefaults(string Release)
             ("keepsUndeclaredMembers", KeepsUndeclaredMembers),
             ("omitsReplayedLogs", OmitsReplayedLogs),
             ("failsAtUnhandledErrors", FailsAtUnhandledErrors),
+            ("restoresToolContexts", RestoresToolContexts),
         }
         where behavior.IsOn
         select behavior.Name;
@@ -187,6 +189,9 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether a step in Python or TypeScript loses state if a tool changes its framework's context. Otherwise the run is only marked.</summary>
     public bool WatchesToolContexts { get; private init; }
+
+    /// <summary>Whether an SDK records what a tool changes in its framework's context, and restores that in a replay.</summary>
+    public bool RestoresToolContexts { get; private init; }
 
     /// <summary>Whether a read in Python or TypeScript is aborted when the code that has started it returns.</summary>
     public bool AbortsLosingReads { get; private init; }

@@ -48,6 +48,15 @@ internal sealed partial class EffectSession : IStepCommands
         Func<Request, Request>? allocate,
         Func<PendingCall, Task<T>> run,
         CancellationToken cancellationToken
+    ) => ScheduleAsync(request, allocate, run, placed: null, cancellationToken);
+
+    /// <summary>Also passes the request as the history has it to <paramref name="placed"/>, even if a recorded failure takes the place of the call.</summary>
+    public Task<T> ScheduleAsync<T>(
+        Request request,
+        Func<Request, Request>? allocate,
+        Func<PendingCall, Task<T>> run,
+        Action<Request>? placed,
+        CancellationToken cancellationToken
     )
     {
         if (request.IsAct)
@@ -77,7 +86,7 @@ internal sealed partial class EffectSession : IStepCommands
             cancellationToken = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, flow.TimeLimit).Token;
         }
 
-        return DeliverAsync(flow.Scope.RequestAsync(flow, request, allocate, call => RunAsync(call, run), cancellationToken));
+        return DeliverAsync(flow.Scope.RequestAsync(flow, request, allocate, call => RunAsync(call, run, placed), cancellationToken));
     }
 
     /// <summary>Makes a request whose result the history keeps. The call gets an id that is the same in every execution.</summary>
@@ -174,8 +183,9 @@ internal sealed partial class EffectSession : IStepCommands
         return DerivedRun.IdOf(settings.Command.RunId, KeyOf("command", [request.Name, request.Hash ?? "", $"{count}"]));
     }
 
-    private async Task<T> RunAsync<T>(PendingCall call, Func<PendingCall, Task<T>> run)
+    private async Task<T> RunAsync<T>(PendingCall call, Func<PendingCall, Task<T>> run, Action<Request>? placed)
     {
+        placed?.Invoke(call.Request);
         if (WaitInsteadOf(call) is { } wait)
         {
             await Suspension.IdleAsync(wait, TimeSpan.Zero, call.Token);

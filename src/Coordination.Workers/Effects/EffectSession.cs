@@ -85,6 +85,8 @@ internal sealed partial class EffectSession
 
     public LoopState Loops => LazyInitializer.EnsureInitialized(ref field!, () => new LoopState(this).Load());
 
+    public RecordedNotes Notes => ledger.Notes;
+
     public Conversations Conversations => LazyInitializer.EnsureInitialized(ref field!);
 
     /// <summary>Whether the agent can take only one call that needs approval from an answer, as those of a hosted workflow do.</summary>
@@ -438,15 +440,17 @@ internal sealed partial class EffectSession
         KeyedByArguments(Intent(tool, args, identity: identity), repetition: 0);
 
     /// <summary>Returns the intent with a key that covers all its arguments and the number of earlier identical calls.</summary>
-    public EffectIntent KeyedByArguments(EffectIntent intent, int repetition) =>
-        ledger.AsRecorded(
-            intent.KeyedBy(hash =>
-                KeyOf((intent.IsKept ? "call:" : "read:") + intent.Tool.Id, repetition == 0 ? [hash] : [hash, $"{repetition}"])
-            ) with
+    public EffectIntent KeyedByArguments(EffectIntent intent, int repetition)
+    {
+        var tool = (intent.IsKept ? "call:" : "read:") + intent.Tool.Id;
+        string[] named = intent is { IsKept: false, Tool.Key: { } key } ? [$"key={key}"] : [];
+        return ledger.AsRecorded(
+            intent.KeyedBy(hash => KeyOf(tool, repetition == 0 ? [hash, .. named] : [hash, $"{repetition}", .. named])) with
             {
                 RequestHash = repetition == 0 ? intent.RequestHash : $"{intent.RequestHash}#{repetition}",
             }
         );
+    }
 
     /// <summary>Returns the key of a call that follows earlier ones with the same key, whatever their arguments outside the scope.</summary>
     public string KeyAfter(EffectIntent first, int earlier) => KeyOf($"again:{first.Tool.Id}", [first.Key, $"{earlier}"]);

@@ -137,7 +137,7 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
             : MostCalls is < 1 or > MaxOfAll ? "MostCalls must be 1 to 100"
             : MostCostUsd is <= 0 or > 10_000 ? "MostCostUsd must be more than 0 and at most 10,000"
             : Key is { Length: 0 or > 200 } ? "Key must be 1 to 200 characters"
-            : Key is not null && Class == EffectClass.Pure ? "Key is for effects, not for reads"
+            : Key is not null && Class == EffectClass.Pure && !FailsFast ? "Key is for effects, not for reads"
             : Major < 1 ? "Major must be 1 or more"
             : string.IsNullOrWhiteSpace(Backend) || Backend.Length > 100 ? "Backend must be 1 to 100 characters"
             : OncePer is { } per && (per <= TimeSpan.Zero || per > TimeSpan.FromDays(3_660))

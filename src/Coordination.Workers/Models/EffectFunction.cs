@@ -55,6 +55,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         session.CutOffLoops.NoteCall(call);
         session.Suspension.ThrowIfRaised();
         session.Swallowed.ThrowIfEarlierInIteration();
+        (string? Key, int Number) request = default;
         try
         {
             var first = FirstIntent(arguments);
@@ -94,10 +95,23 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
             }
 
             intent = verdict.ApplyTo(intent) with { TargetCheck = TargetCheck };
-            return await session.Policy.CallToolAsync(
-                () => ScheduleAsync(session.Scheduler, intent with { Rules = Rules }, arguments, call, isApproved),
+            request.Key = intent.Key;
+            var result = await session.Policy.CallToolAsync(
+                () =>
+                    ScheduleAsync(
+                        intent with
+                        {
+                            Rules = Rules,
+                        },
+                        arguments,
+                        call,
+                        isApproved,
+                        placed => request = (placed.Key, placed.Number)
+                    ),
                 new UnscheduledToolCall(intent, first.Key, () => PerformAsync(intent, arguments), IsRepeatable, WhenDuplicate)
             );
+            ReceiveNotes();
+            return result;
         }
         catch (ArgumentException wrong)
         {
@@ -107,12 +121,21 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         {
             session.Failures.Handled(failure);
             session.Loops.Restore(call, failure.Key);
+            ReceiveNotes();
             return new ToolFailure(failure);
         }
         catch (EffectFailure failure)
         {
             session.Swallowed.Note(failure);
             throw;
+        }
+
+        void ReceiveNotes()
+        {
+            if (request.Key is { } key)
+            {
+                ToolNotes.Of(arguments)?.Receive(session, tool.Id, key, request.Number);
+            }
         }
     }
 
@@ -157,11 +180,11 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         Approval is not null && await Approval.AskOperatorAsync(arguments, ToolArguments.Received(InnerFunction, arguments), reason);
 
     private Task<object?> ScheduleAsync(
-        StepScheduler scheduler,
         EffectIntent first,
         AIFunctionArguments arguments,
         FunctionInvocationContext? call,
-        bool isApproved
+        bool isApproved,
+        Action<Request> placed
     )
     {
         first = IsCalledByAgent.Value && first.IsKept ? session.Repeated.Numbered(first) : first;
@@ -174,7 +197,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
                     : session.RepeatedCalls.Allocate(added, first, call, isApprovedAgain, isUndeclared: UndeclaredRepetition is not null),
             async pending =>
             {
-                lock (scheduler.Gate)
+                lock (session.Scheduler.Gate)
                 {
                     session.RepeatedCalls.Seen(pending.Request, first, call);
                 }
@@ -193,6 +216,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
                     : pending.Recorded.Value;
                 return pending.Value is null ? result : WhenDuplicate?.Invoke(result) ?? $"{NotRepeated} {ToolResult.Write(result).Json}";
             },
+            placed,
             CancellationToken.None
         );
     }
@@ -209,12 +233,13 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     {
         string? detail = null;
         var call = FunctionInvokingChatClient.CurrentContext;
+        var restoresSession = ToolNotes.Of(arguments) is { IsStateful: true };
         var json = await session.RequestAsync(
             intent,
             async (key, token) =>
             {
                 (var written, detail) = ToolResult.Write(
-                    await session.Loops.WatchAsync(call, key, () => base.InvokeCoreAsync(arguments, token))
+                    await session.Loops.WatchAsync(call, key, restoresSession, () => base.InvokeCoreAsync(arguments, token))
                 );
                 return written;
             },

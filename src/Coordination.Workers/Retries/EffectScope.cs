@@ -101,6 +101,9 @@ internal sealed class EffectScope
     /// <summary>Why such a program cannot send the result that its function has returned.</summary>
     public string? Unrecordable { get; set; }
 
+    /// <summary>What a tool's function has written with <c>ToolNotes</c>.</summary>
+    public JsonElement? Notes { get; set; }
+
     /// <summary>What the call has reported as spent; null if it has reported nothing.</summary>
     public Amount? Spent
     {

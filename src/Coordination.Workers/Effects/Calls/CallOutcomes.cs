@@ -19,6 +19,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         outcome = WithCost(outcome, intent, scope, isFree: false);
         await RecordAsync(
             call,
+            scope,
             scope.Unrecordable is { } why ? outcome with { Detail = why } : ResultSerializer.Keep(outcome, result, notes),
             took
         );
@@ -49,13 +50,13 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
     private static bool HasErrorStatus(Exception error, EffectScope scope) =>
         scope.Status is not null || error is HttpRequestException { StatusCode: not null } || SdkErrors.StatusOf(error) is not null;
 
-    private async Task RecordAsync(PlannedCall call, JournalRecord outcome, TimeSpan took)
+    private async Task RecordAsync(PlannedCall call, EffectScope scope, JournalRecord outcome, TimeSpan took)
     {
         // A read writes no intent, so its outcome is the only record that can keep its arguments.
         var args =
             settings.KeepPrompts && call.Intent is { IsAnnounced: false, Args: { Length: <= EffectCalls.MaxArgs } read } ? read : null;
         outcome = outcome with { DurationMs = (long)took.TotalMilliseconds, Args = args };
-        await ledger.SettleAsync(call.Intent, outcome);
+        await ledger.SettleAsync(call.Intent, outcome, ledger.Notes.RecordOf(call.Intent, scope.Notes));
         call.Outcome = outcome;
     }
 
@@ -98,7 +99,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
             var notDone = (verdict.Certain && !mayHaveHappened) || intent.Tool.Class == EffectClass.Pure;
             var cause = verdict with { Code = ReasonCode.Cancelled, Detail = JournalKind.Interrupted };
             var outcome = journal.Outcome(intent, notDone ? EffectStatus.Retryable : EffectStatus.Unknown, cause);
-            await RecordAsync(call, WithCost(outcome, intent, scope, verdict.Certain), settings.Time.GetElapsedTime(started));
+            await RecordAsync(call, scope, WithCost(outcome, intent, scope, verdict.Certain), settings.Time.GetElapsedTime(started));
             throw new OperationCanceledException(JournalKind.Interrupted, error, token);
         }
 
@@ -111,7 +112,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
                 EffectStatus.NotDone,
                 verdict.Retryable ? verdict : verdict with { Code = ReasonCode.Degraded }
             );
-            await RecordAsync(call, WithCost(skipped, intent, scope, isFree), settings.Time.GetElapsedTime(started));
+            await RecordAsync(call, scope, WithCost(skipped, intent, scope, isFree), settings.Time.GetElapsedTime(started));
             settings.Metrics.EffectEnded(intent.Tool.Id, EffectStatus.NotDone, call.Number);
             throw new RouteUnavailableException(verdict.Detail ?? verdict.Code);
         }
@@ -140,6 +141,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
             status == EffectStatus.Failed && (intent.Model is null || scope.ForeignError is not null) && journal.Defaults.RecordsErrors;
         await RecordAsync(
             call,
+            scope,
             WithCost(journal.Outcome(intent, status, verdict), intent, scope, isFree) with
             {
                 Result = isRecorded ? CallEvidence.Record(verdict, error, intent.Tool, scope)?.Write() : null,

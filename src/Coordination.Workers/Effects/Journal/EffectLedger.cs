@@ -23,6 +23,8 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
     /// <summary>Knows the prompts that the journal has; null unless the agent keeps prompts.</summary>
     public PromptWriter? Prompts { get; } = settings.KeepPrompts ? new() : null;
 
+    public RecordedNotes Notes { get; } = new(journal);
+
     /// <summary>Whether any side effect of this step has an unknown outcome.</summary>
     public bool HasDoubt
     {
@@ -60,6 +62,7 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
             Prompts?.Committed(record);
         }
 
+        await Notes.LoadAsync(records);
         Resumed = records;
         var noted = records.LastOrDefault(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.CleanUpTool });
         unnotedCleanUp = noted?.Detail == settings.CleanedUpBy ? null : settings.CleanedUpBy;
@@ -167,14 +170,19 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
         return result;
     }
 
-    /// <summary>Commits a call's outcome, or the result of a probe or a manual resolution.</summary>
-    public async Task SettleAsync(EffectIntent intent, JournalRecord record)
+    /// <summary>Commits a call's outcome, or the result of a probe or a manual resolution, together with the function's notes.</summary>
+    public async Task SettleAsync(EffectIntent intent, JournalRecord record, JournalRecord? notes = null)
     {
         var status = Enum.Parse<EffectStatus>(record.Status!, ignoreCase: true);
         var known = Find(intent.Key)!;
         var change = intent.IsKept ? new EffectChange(intent, status, IsCall: false, known.Version) : null;
-        if (await journal.AppendAsync(record, change) == AppendResult.Stored)
+        if (await (notes is null ? journal.AppendAsync(record, change) : journal.AppendAsync(notes, record, change)) == AppendResult.Stored)
         {
+            if (notes is not null)
+            {
+                Notes.Committed(notes);
+            }
+
             Remember(record);
             return;
         }
@@ -182,7 +190,7 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
         // The run ended during the call, and the effect was marked as in doubt. This outcome resolves it.
         if (known.Status == EffectStatus.Open && (await ReadAgainAsync(intent)).Status == EffectStatus.InDoubt)
         {
-            await SettleAsync(intent, record);
+            await SettleAsync(intent, record, notes);
             return;
         }
 
@@ -193,6 +201,7 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
     private void Remember(JournalRecord record)
     {
         Prompts?.Committed(record);
+        Notes.Committed(record);
         EffectState state;
         lock (gate)
         {
@@ -208,8 +217,10 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
     /// <summary>Reloads an effect that has an unseen record, from an earlier owner or from an unacknowledged commit of this process.</summary>
     private async Task<EffectState> ReadAgainAsync(EffectIntent intent)
     {
-        if (EffectHistory.Of(await journal.LoadAsync(CancellationToken.None)).GetValueOrDefault(intent.Key) is { } state)
+        var records = await journal.LoadAsync(CancellationToken.None);
+        if (EffectHistory.Of(records).GetValueOrDefault(intent.Key) is { } state)
         {
+            await Notes.LoadAsync(records.Where(record => record.Key == intent.Key));
             lock (gate)
             {
                 states[intent.Key] = state;

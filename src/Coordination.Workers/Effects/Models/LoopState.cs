@@ -28,15 +28,20 @@ internal sealed class LoopState(EffectSession session)
         return this;
     }
 
-    /// <summary>Runs the function of the call with this key.</summary>
-    public async Task<object?> WatchAsync(FunctionInvocationContext? call, string key, Func<ValueTask<object?>> function)
+    /// <summary>Runs the function of the call with this key. A caller that restores the agent's session from notes lets the function change it.</summary>
+    public async Task<object?> WatchAsync(
+        FunctionInvocationContext? call,
+        string key,
+        bool restoresSession,
+        Func<ValueTask<object?>> function
+    )
     {
         if (call is null)
         {
             return await function();
         }
 
-        var (hadEnded, before) = (call.Terminate, Snapshot.Of(call, session));
+        var (hadEnded, before) = (call.Terminate, Snapshot.Of(call, session, restoresSession));
         try
         {
             return await function();
@@ -49,7 +54,7 @@ internal sealed class LoopState(EffectSession session)
                 session.Journal.AddLater(session.Journal.Decision(JournalKind.LoopEndTool, key));
             }
 
-            if (before.Difference(Snapshot.Of(call, session)) is { } part)
+            if (before.Difference(Snapshot.Of(call, session, restoresSession)) is { } part)
             {
                 UnrecordedWork.OfCaller?.Changed(
                     $"The tool '{Text.Bounded(call.Function.Name, 100)}' has changed the {part}, and a replay does not call its function. "
@@ -64,7 +69,7 @@ internal sealed class LoopState(EffectSession session)
 
     private sealed record Snapshot(AITool[] Tools, object Options, int Messages, JsonElement? Session)
     {
-        public static Snapshot Of(FunctionInvocationContext call, EffectSession session) =>
+        public static Snapshot Of(FunctionInvocationContext call, EffectSession session, bool restoresSession) =>
             new(
                 [.. call.Options?.Tools ?? []],
                 call.Options is { } set
@@ -72,7 +77,7 @@ internal sealed class LoopState(EffectSession session)
                     : "none",
                 call.Messages.Count,
                 // A turn restores the edits of its messages itself.
-                AgentFrameworkParts.CurrentSession(withMessages: !session.Scheduler.IsTurn)
+                restoresSession ? null : AgentFrameworkParts.CurrentSession(withMessages: !session.Scheduler.IsTurn)
             );
 
         public string? Difference(Snapshot after) =>

@@ -30,10 +30,10 @@ internal static class ProtocolSchema
                 var own = names.Where(name => Begins(name, "program option") || kinds.Any(kind => Begins(name, kind))).ToList();
                 foreach (var kind in kinds.Where(kind => !own.Any(name => Begins(name, kind))))
                     yield return kind;
-                // Requests share their nested objects, such as a tool, so one use of such a member is enough.
+                // Requests share their nested objects, such as a tool, and the name of their agent, so one use of such a member is enough.
                 foreach (var member in Members(shape).Select(member => member[1..]).Where(member => member is not ("type" or "op")))
                 {
-                    var uses = member.Contains('.', StringComparison.Ordinal) ? names : own;
+                    var uses = member is "agent" || member.Contains('.', StringComparison.Ordinal) ? names : own;
                     if (!uses.Any(name => name.Replace(' ', '.').EndsWith($".{member}", StringComparison.Ordinal)))
                         yield return $"{kinds[0]}.{member}";
                 }
