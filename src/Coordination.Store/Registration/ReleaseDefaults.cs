@@ -76,6 +76,7 @@ internal sealed record ReleaseDefaults(string Release)
             ComparesResumedSteps = true,
             OutlinesPrompts = true,
             RestoresToolContexts = true,
+            RefusesThreadsInTimeouts = true,
         };
 
     public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Release06, Newest];
@@ -91,6 +92,7 @@ internal sealed record ReleaseDefaults(string Release)
             ("omitsReplayedLogs", OmitsReplayedLogs),
             ("failsAtUnhandledErrors", FailsAtUnhandledErrors),
             ("restoresToolContexts", RestoresToolContexts),
+            ("refusesThreadsInTimeouts", RefusesThreadsInTimeouts),
         }
         where behavior.IsOn
         select behavior.Name;
@@ -192,6 +194,9 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether an SDK records what a tool changes in its framework's context, and restores that in a replay.</summary>
     public bool RestoresToolContexts { get; private init; }
+
+    /// <summary>Whether a Python step fails if its own code starts a thread job inside a durable time limit, which could not end it.</summary>
+    public bool RefusesThreadsInTimeouts { get; private init; }
 
     /// <summary>Whether a read in Python or TypeScript is aborted when the code that has started it returns.</summary>
     public bool AbortsLosingReads { get; private init; }
