@@ -249,7 +249,7 @@ internal static class McpCommand
                 foreach (var report in reports)
                 {
                     var state = report.Changes.Count == 0 ? "no changes" : Counted(report.Changes.Count, "change");
-                    output.Line($"{report.Server}: {report.Error ?? $"{Counted(report.Tools, "tool")} pinned, {state}"}");
+                    output.Lines($"{report.Server}: {report.Error ?? $"{Counted(report.Tools, "tool")} pinned, {state}"}");
                     foreach (var change in report.Changes)
                         output.Line(
                             Text.Bounded(

@@ -56,7 +56,7 @@ internal static class BallotPrinter
         {
             output.Line($"{answer.Person} answered {answer.Option ?? "none"}{(answer.Refusal is { } why ? $": not counted, {why}" : "")}");
             if (answer.Note is { Length: > 0 } note)
-                output.Line(Marked(note));
+                output.Lines(Marked(note));
         }
         foreach (var reported in record.Where(line => line.Kind == BallotRecordKind.Outcome))
             output.Line($"reported afterwards: {OneLine(reported.Note ?? "")}");
@@ -82,9 +82,9 @@ internal static class BallotPrinter
         if (!opening.Evidence.IsEmpty)
             output.Line($"evidence: {string.Join(", ", opening.Evidence)}");
         output.Line("text from the requester:");
-        output.Line(Marked(opening.Question));
+        output.Lines(Marked(opening.Question));
         if (opening.Subject is { } subject)
-            output.Line(Marked(subject.GetRawText()));
+            output.Lines(Marked(subject.GetRawText()));
     }
 
     private static void Votes(IReadOnlyList<BallotRecord> record, Output output)
@@ -98,11 +98,11 @@ internal static class BallotPrinter
                 : "no vote";
             output.Line($"{vote.Cast.Voter}, round {vote.Cast.Round}: {said}{counts}{model}");
             if (vote.Cast.Veto is { } veto)
-                output.Line($"  vetoes{Marked($"\n{veto.Reason} ({veto.Evidence})")}");
+                output.Lines($"  vetoes{Marked($"\n{veto.Reason} ({veto.Evidence})")}");
             if (vote.Cast.Rationale is { Length: > 0 } rationale)
-                output.Line(Marked(rationale));
+                output.Lines(Marked(rationale));
             if (vote.Cast.Evidence is { Count: > 0 } evidence)
-                output.Line(Marked("evidence: " + string.Join(", ", evidence)));
+                output.Lines(Marked("evidence: " + string.Join(", ", evidence)));
         }
     }
 

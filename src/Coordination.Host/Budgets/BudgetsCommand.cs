@@ -226,7 +226,7 @@ internal static class BudgetsCommand
                 invocation.Output.Show(
                     new { budget.Id, cancelling },
                     _ =>
-                        invocation.Output.Line(
+                        invocation.Output.Lines(
                             cancelling.Count == 0
                                 ? $"Budget {budget.Id} holds no run to cancel."
                                 : $"Cancellation of {cancelling.Count} run(s) was requested:\n{string.Join('\n', cancelling)}"

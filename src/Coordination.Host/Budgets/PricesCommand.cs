@@ -75,7 +75,7 @@ internal static class PricesCommand
                         list.Ambiguous,
                         list.Invalid,
                     },
-                    _ => output.Line(string.Join('\n', [$"Imported {list.Prices.Count} price(s).", .. Skipped(list)]))
+                    _ => output.Lines(string.Join('\n', [$"Imported {list.Prices.Count} price(s).", .. Skipped(list)]))
                 );
                 foreach (var line in Invalid(list))
                     output.Note(line);

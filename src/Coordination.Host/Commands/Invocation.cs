@@ -80,7 +80,7 @@ internal sealed class Invocation
                     var failure = Failures.Explain(exception);
                     invocation.Output.Failure(failure);
                     if (invocation.Verbose)
-                        invocation.Output.Note(exception.ToString());
+                        invocation.Output.Notes(exception.ToString());
                     return failure.Code;
                 }
             }

@@ -56,8 +56,14 @@ internal sealed class Output
             human(value);
     }
 
-    /// <summary>A line for a person on standard output; nothing with <c>--json</c>.</summary>
-    public void Line(string text)
+    /// <summary>One line for a person on standard output; nothing with <c>--json</c>. Line breaks become spaces, so no text in it passes for another line.</summary>
+    public void Line(string text) => Lines(Harmless.OneLine(text));
+
+    /// <summary>Prints a stranger's text with its line breaks, and marks each of its lines.</summary>
+    public void Quote(string text) => Lines(Harmless.Quoted(text));
+
+    /// <summary>Like <see cref="Line"/>, for a text whose line breaks are the command's own.</summary>
+    public void Lines(string text)
     {
         if (!Json)
             terminal.Out.WriteLine(Harmless.Of(text));
@@ -66,7 +72,10 @@ internal sealed class Output
     public void JsonLine(string json) => terminal.Out.WriteLine(json);
 
     /// <summary>A line about what is going on, on standard error, so that standard output keeps the result alone.</summary>
-    public void Note(string text) => terminal.Error.WriteLine(Harmless.Of(text));
+    public void Note(string text) => Notes(Harmless.OneLine(text));
+
+    /// <summary>Like <see cref="Note"/>, for a text whose line breaks are the command's own.</summary>
+    public void Notes(string text) => terminal.Error.WriteLine(Harmless.Of(text));
 
     public void Failure(CommandFailure failure)
     {

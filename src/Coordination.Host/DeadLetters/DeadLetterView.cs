@@ -105,7 +105,7 @@ internal sealed record DeadLetterView
         output.Line($"retry to     {letter.Destination}");
         foreach (var header in letter.Headers!.OrderBy(header => header.Key, StringComparer.Ordinal))
             output.Line($"header       {header.Key}: {header.Value.ReplaceLineEndings(" ")}");
-        output.Line(letter.Body is { } body ? JsonSerializer.Serialize(body, Indented) : $"body (base64) {letter.BodyBase64}");
+        output.Lines(letter.Body is { } body ? JsonSerializer.Serialize(body, Indented) : $"body (base64) {letter.BodyBase64}");
     }
 
     private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };

@@ -46,7 +46,7 @@ internal sealed class DevApplication(Service service, string? callerRole, bool c
         services.AddEmbedded(settings, program, AdmitChangedSchemas, settings.ReadPolicies);
         services.ConfigureWorkers(worker => worker.RevealsErrors = true);
         if (checksReplays)
-            services.AddSingleton(_ => new KeptExecutions((_, difference) => output.Note(difference), output.Note)
+            services.AddSingleton(_ => new KeptExecutions((_, difference) => output.Notes(difference), output.Note)
             {
                 HasReplayCheck = false,
             });

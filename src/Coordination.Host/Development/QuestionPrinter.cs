@@ -14,7 +14,8 @@ internal sealed class QuestionPrinter(RunClient runs, Output output) : PeriodicS
         var open = await runs.GetQuestionsAsync(cancellationToken: cancellationToken);
         foreach (var question in open.Where(question => !printed.Contains(RowOf(question))))
         {
-            output.Line($"Run {question.RunId} asks: {question.Question}");
+            output.Line($"Run {question.RunId} asks:");
+            output.Quote(question.Question);
             output.Line($"  {RowOf(question).Command}");
         }
         printed = [.. open.Select(RowOf)];

@@ -77,9 +77,9 @@ internal static class RecordsCommand
                         output.Line($"record       {name} of tenant {tenant}");
                         output.Line($"version      {row.Version}");
                         output.Line(
-                            $"written      {Output.When(row.WrittenAt)} by {row.WrittenBy.ReplaceLineEndings(" ")}{(row.RunId is { } run ? $" in run {run}, step {row.StepId}" : "")}"
+                            $"written      {Output.When(row.WrittenAt)} by {row.WrittenBy}{(row.RunId is { } run ? $" in run {run}, step {row.StepId}" : "")}"
                         );
-                        output.Line(json);
+                        output.Lines(json);
                     }
                 );
             }

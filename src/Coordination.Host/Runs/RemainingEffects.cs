@@ -36,7 +36,7 @@ internal static class RemainingEffects
         foreach (var (stepId, recorded) in details.ManualReversals ?? [])
         {
             var note = recorded.Reason is null ? "" : $": {recorded.Reason}";
-            output.Line($"by hand      {stepId} was reversed, as {recorded.By} has recorded{note}".ReplaceLineEndings(" "));
+            output.Line($"by hand      {stepId} was reversed, as {recorded.By} has recorded{note}");
         }
 
         PrintAll(details.UncompensatedEffects, FateOf, "were not compensated");
@@ -58,7 +58,7 @@ internal static class RemainingEffects
                 var doubt = effect.Status == "succeeded" ? "" : " (outcome unknown)";
                 var child = effect.RunId == runId ? "" : $" of child run {effect.RunId}";
                 var line = $"effect       {effect.Tool} in step {effect.StepId}{child} {fateOf(effect)}{doubt}{scope}";
-                output.Line(line.ReplaceLineEndings(" "));
+                output.Line(line);
             }
             if (effects?.Count > MaxPrinted)
                 output.Line($"effect       {effects.Count - MaxPrinted:N0} more {fateOfOthers}; --json lists all");

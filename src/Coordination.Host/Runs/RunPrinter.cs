@@ -22,7 +22,7 @@ internal static class RunPrinter
         foreach (var act in run.StandingActs)
             output.Line($"still stands {act}");
         foreach (var lack in run.Missing)
-            output.Line($"missing      {lack.ReplaceLineEndings(" ")}");
+            output.Line($"missing      {lack}");
         Cost(run.Cost, output);
         foreach (var (step, result) in run.Outputs.OrderBy(pair => pair.Key, StringComparer.Ordinal))
             output.Line($"output       {step}: {result.GetRawText()}");
@@ -42,9 +42,9 @@ internal static class RunPrinter
         if (run.Priority is not (null or "normal"))
             output.Line($"priority     {run.Priority}");
         if (run.FairnessKey is { } key)
-            output.Line($"fairness key {key.ReplaceLineEndings(" ")}");
+            output.Line($"fairness key {key}");
         foreach (var label in details.Labels ?? [])
-            output.Line($"label        {label.ReplaceLineEndings(" ")}");
+            output.Line($"label        {label}");
         output.Line($"accepted     {Output.When(run.AcceptedAt)}, deadline {Output.When(run.DeadlineAt)}");
         if (run.EndedAt is { } ended)
             output.Line($"ended        {Output.When(ended)} after {(ended - run.AcceptedAt).TotalSeconds:0.0} s");
@@ -81,7 +81,7 @@ internal static class RunPrinter
         foreach (var wait in details.LockWaits ?? [])
             output.Line($"blocked      {(wait.StepId is { } step ? $"step {step}" : "the run")} waits for {LockLabels.Of(wait)}");
         foreach (var hold in details.BudgetHolds ?? [])
-            output.Line(hold.Lines());
+            output.Lines(hold.Lines());
         if (run.Outputs is { ValueKind: JsonValueKind.Object } outputs)
         {
             foreach (var member in outputs.EnumerateObject())
@@ -113,19 +113,19 @@ internal static class RunPrinter
         if (step.Question is { } text)
         {
             output.Line($"question     {step.QuestionId} of step {step.StepId}");
-            output.Line(Harmless.Quoted(text));
+            output.Quote(text);
         }
         if (QuestionValue.TextOf(step.QuestionSubject) is { } subject)
         {
             output.Line("subject");
-            output.Line(Harmless.Quoted(subject));
+            output.Quote(subject);
         }
         if (step.Assignee is { } assignee)
-            output.Line($"assignee     {assignee.ReplaceLineEndings(" ")}");
+            output.Line($"assignee     {assignee}");
         if (QuestionValue.TextOf(step.DefaultAnswer) is { } answer)
         {
             output.Line($"default      applies at {Output.When(step.QuestionEndsAt)}");
-            output.Line(Harmless.Quoted(answer));
+            output.Quote(answer);
         }
         output.Line($"to answer    {new QuestionRow(runId, step.StepId, step.QuestionId!).Command}");
     }

@@ -104,7 +104,7 @@ internal static class SendCommand
         receipt switch
         {
             { IsRepeat: false } => $"Sent message {receipt.Id}. `{PrintedCommand.Of("runs show", runId)}` shows whether it has been read.",
-            { Problem: { } problem } => $"The run has message {receipt.Id} already, and skipped it: {problem.ReplaceLineEndings(" ")}",
+            { Problem: { } problem } => $"The run has message {receipt.Id} already, and skipped it: {problem}",
             { ReadAt: { } at } => $"The run has message {receipt.Id} already, and read it at {Output.When(at)}.",
             _ => $"The run has message {receipt.Id} already, and has not read it.",
         };

@@ -228,7 +228,7 @@ internal static class SubmitCommand
             throw new CommandFailure(
                 ExitCode.Failed,
                 $"Run {id} has not ended after {timeout.TotalSeconds:0.#} s: it is {run?.Status ?? "not accepted yet (is a host running?)"}"
-                    + $"{(waits is null ? "" : $" and waits for {waits}")}. The run continues."
+                    + $"{(waits is null ? "" : $" and waits for {Harmless.OneLine(waits)}")}. The run continues."
             );
         }
         Refuse(run, id);
@@ -275,7 +275,7 @@ internal static class SubmitCommand
         var time = TimeProvider.System;
         var begin = time.GetTimestamp();
         var wondered = false;
-        var holds = new HoldReporter(admin.Views, runId, invocation.Output.Note);
+        var holds = new HoldReporter(admin.Views, runId, invocation.Output.Notes);
         while (true)
         {
             var run = await admin.Runs.GetAsync(runId, cancellationToken);
@@ -304,7 +304,7 @@ internal static class SubmitCommand
         {
             throw new CommandFailure(
                 ExitCode.Failed,
-                $"The submission of run {runId} became dead letter {letter.Id}, {letter.Reason}: {letter.Detail} "
+                $"The submission of run {runId} became dead letter {letter.Id}, {letter.Reason}: {Harmless.OneLine(letter.Detail ?? "")} "
                     + $"Fix the cause, then run `{PrintedCommand.Of("dead-letters retry", letter.Id)}`."
             );
         }

@@ -29,7 +29,7 @@ internal sealed class TranscriptPrinter(Output output)
         foreach (var value in step.Payloads.Where(payload => payload.Kind == ShownReads.Kind))
         {
             Line("shown", value.Name);
-            output.Line(Harmless.Quoted(TextOf(value.Body) ?? "null"));
+            output.Quote(TextOf(value.Body) ?? "null");
         }
         Payloads(step, "output", "output");
         Payloads(step, "undo-input", "compensation input");
@@ -38,7 +38,10 @@ internal sealed class TranscriptPrinter(Output output)
 
     private void Print(TranscriptCall call, int attempt)
     {
-        Line($"call {call.Number}", Summary(call.Model, call.Outcome, call.FinishReason is { } reason ? $"finish reason {reason}" : null));
+        Line(
+            $"call {call.Number}",
+            Summary(Named(call.Agent, call.Model), call.Outcome, call.FinishReason is { } reason ? $"finish reason {reason}" : null)
+        );
         Line("options", call.Options);
         Line("note", call.PromptNote);
         Quote("instructions", call.Instructions);
@@ -62,14 +65,19 @@ internal sealed class TranscriptPrinter(Output output)
     {
         Line(
             "tool",
-            tool is { Outcome: null, Result: not null }
-                ? tool.Name
-                : Summary(tool.Name, tool.Outcome, tool.Tries > 1 ? $"{tool.Tries} tries" : null)
+            tool switch
+            {
+                { Outcome: null, Result: not null } => Named(tool.Agent, tool.Name),
+                { FollowedBy: { } next } => $"{tool.Name}, left to the agent's code, which went on with call {next}",
+                _ => Summary(Named(tool.Agent, tool.Name), tool.Outcome, tool.Tries > 1 ? $"{tool.Tries} tries" : null),
+            }
         );
         Quote("arguments", TextOf(tool.Arguments));
         Line("note", tool.Attempt > attempt ? $"The tool was called in attempt {tool.Attempt}." : null);
         Quote("result", TextOf(tool.Result));
     }
+
+    private static string Named(string? agent, string callee) => agent is null ? callee : $"{agent}: {callee}";
 
     private static string Summary(string name, TranscriptOutcome? outcome, string? more)
     {
@@ -97,12 +105,14 @@ internal sealed class TranscriptPrinter(Output output)
     private void Line(string label, string? text)
     {
         if (text is not null)
-            output.Line($"{label, -12} {text.ReplaceLineEndings(" ")}".TrimEnd());
+            output.Line($"{label, -12} {text}".TrimEnd());
     }
 
     private void Quote(string label, string? text)
     {
-        if (text is not null)
-            output.Line($"{label}\n{Harmless.Quoted(text)}");
+        if (text is null)
+            return;
+        output.Line(label);
+        output.Quote(text);
     }
 }

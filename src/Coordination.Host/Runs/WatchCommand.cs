@@ -83,7 +83,7 @@ internal static class WatchCommand
         Guid? stop = null;
         var asked = new HashSet<(string StepId, int Attempt)>();
         var ballots = new HashSet<Guid>();
-        var holds = new HoldReporter(admin.Views, runId, output.Line);
+        var holds = new HoldReporter(admin.Views, runId, output.Lines);
         while (true)
         {
             var details = await RunsCommand.DetailsAsync(admin, runId, withHistory: false, cancellationToken);

@@ -229,7 +229,7 @@ internal sealed class AddTeamCommand
                 output.Line("-- Run in the database, as the owner of the tables or as a superuser:");
                 output.Line("BEGIN;");
                 foreach (var statement in database)
-                    output.Line(statement + ";");
+                    output.Lines(statement + ";");
                 output.Line("COMMIT;");
                 output.Line("-- If that succeeded, run on a broker node:");
                 foreach (var line in broker.Commands)

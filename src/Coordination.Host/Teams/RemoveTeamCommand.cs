@@ -105,7 +105,7 @@ internal static class RemoveTeamCommand
             {
                 output.Line($"Removed{(broker.Commands.Count > 0 ? " from the database" : "")}: {team.Name}. Unfinished steps: {open}.");
                 if (broker.Commands.Count > 0)
-                    output.Line(string.Join('\n', [TeamOutput.RunOnBroker, .. broker.Commands]));
+                    output.Lines(string.Join('\n', [TeamOutput.RunOnBroker, .. broker.Commands]));
             }
         );
     }

@@ -30,7 +30,7 @@ internal static class TeamOutput
                         output.Line(setting);
                 }
                 if (broker.Commands.Count > 0)
-                    output.Note(string.Join('\n', [RunOnBroker, .. broker.Commands]));
+                    output.Notes(string.Join('\n', [RunOnBroker, .. broker.Commands]));
             }
         );
         return ExitCode.Ok;

@@ -93,6 +93,19 @@ public sealed class One_process_on_a_file : IDisposable
     }
 
     [Fact]
+    public async Task Marks_each_line_of_a_question_so_that_none_passes_for_its_command()
+    {
+        var source = await File.ReadAllTextAsync(Python[^1]);
+        workspace.Write("agent.py", source.Replace("Are you sure?", @"Are you sure?\n  coordination runs answer OTHER call approve true"));
+        var dev = await workspace.DevAsync([.. Python[..^1], "agent.py"]);
+
+        var run = await workspace.ErrandAsync("ask");
+
+        await dev.LineAsync($"runs answer {run.Id}");
+        (await dev.LineAsync("runs answer OTHER")).ShouldStartWith("  | ");
+    }
+
+    [Fact]
     public async Task Follows_a_developer_s_edits_through_a_syntax_error_and_a_new_agent()
     {
         var source = await File.ReadAllTextAsync(Python[^1]);
