@@ -30,7 +30,7 @@ public sealed class When_a_step_is_shown
         await host.StopAsync(Cancel);
 
         var text = (await ShowAsync("--step", "ask")).Out.ReplaceLineEndings("\n");
-        text.ShouldContain("input\n  | {\"text\":\"How much?\"}\ncall 1       large-1, succeeded");
+        text.ShouldContain("input\n  | {\"text\":\"How much?\"}\ncall 1       Clerk: large-1, succeeded");
         text.ShouldContain("user\n  | How much?\nassistant\n  | 49.90?[2J\n  | output\nshown        stage\n");
         text.ShouldContain("stage\n  | asked?[2J\noutput\n  | {\"text\":\"done\"}");
         var step = (await ShowAsync("--transcript", "--json")).Json.GetProperty("transcript")[0];
@@ -49,6 +49,7 @@ public sealed class When_a_step_is_shown
         public async Task<Line> ExecuteAsync(Line input, AgentContext context, CancellationToken cancellationToken)
         {
             using var model = new Model();
+            CallingAgent.Name = "Clerk";
             await context.Ask(model, [new(ChatRole.User, input.Text)]);
             context.Show("stage", "asked\e[2J");
             return new Line("done");

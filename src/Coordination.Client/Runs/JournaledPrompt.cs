@@ -67,7 +67,8 @@ internal sealed record JournaledPrompt(IReadOnlyList<PromptPart> Parts, PromptGa
         Gap switch
         {
             PromptGap.None => null,
-            PromptGap.OptionOff => "The prompt was not kept. Set AgentOptions.KeepPrompts to keep prompts.",
+            PromptGap.OptionOff =>
+                "The prompt was not kept. To keep prompts, set the agent's option KeepPrompts in C#, keep_prompts in Python, or keepPrompts in TypeScript.",
             PromptGap.TooLarge when IsEmpty => "The prompt was not kept, because it was too large.",
             PromptGap.TooLarge => "Part of the prompt was not kept, because a call may add at most 1 MB to the journal.",
             PromptGap.Removed => "The prompt is no longer in the journal. Retention removes the journals of old runs.",

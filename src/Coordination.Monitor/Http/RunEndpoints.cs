@@ -32,7 +32,8 @@ internal static class RunEndpoints
             async (Guid id, int? at, RunPageReads page, TimeProvider time, CancellationToken stop) =>
             {
                 var file = (await page.FileAsync(id, stop)).AsOf(at);
-                return Answer.Of(RunTimeline.Of(file, time.GetUtcNow()) with { Calls = await page.LaneCallsAsync(file, stop) });
+                var timeline = RunTimeline.Of(file, time.GetUtcNow(), await page.ExecutionsAsync(file, stop));
+                return Answer.Of(timeline with { Calls = await page.LaneCallsAsync(file, stop) });
             }
         );
         run.MapGet(
@@ -152,6 +153,9 @@ internal static class RunEndpoints
                 var rows = await page.JournalAsync(file, 0, Page.Most + 1, stop, step);
                 return Answer.Of(
                     new StepCalls(await page.WorkersAsync(file, step, stop), [.. rows.Take(Page.Most)], rows.Count > Page.Most)
+                    {
+                        Agents = await page.Agents.ByKeyAsync(file, step, stop),
+                    }
                 );
             }
         );

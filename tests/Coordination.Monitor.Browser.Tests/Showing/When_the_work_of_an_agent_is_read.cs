@@ -106,6 +106,31 @@ public sealed class When_the_work_of_an_agent_is_read(Chromium chromium)
         }
     }
 
+    [Fact]
+    public async Task Each_call_shows_the_agent_of_a_framework_that_has_made_it()
+    {
+        await using var provider = ScriptedProvider.Start(DeskAgent.Script);
+        await using var host = await MonitorHost.StartAsync(new MonitorHostOptions { Services = all => DeskAgent.AddTo(all, provider) });
+        var run = await host.RunAsync(Plan.Named("desk").Step("one", "desk", new Ticket("Refund me.")), until: "completed");
+        await using var tab = await Tab.OpenAsync(chromium, host);
+        var page = tab.Page;
+
+        await tab.GoAsync($"/runs/{run}/timeline");
+        await Assertions.Expect(page.GetByTestId("agent-row")).ToHaveTextAsync(["Triage2 calls", "Billing3 calls", "no agent named1 call"]);
+        await Axe.ShouldPassAsync(page, "agent-rows");
+        await Shots.TakeAsync(page, "agent-rows");
+        await page.GetByLabel("Calls of one").ClickAsync();
+        await Assertions.Expect(page.Locator("[data-call=effect]").First).ToContainTextAsync("Billing: refund");
+
+        await page.GetByTestId("tab-conversation").ClickAsync();
+        await Assertions
+            .Expect(page.GetByTestId("call-agent"))
+            .ToHaveTextAsync(["by Triage", "by Billing", "by Billing", "by Billing", "by Triage"]);
+        await Assertions.Expect(page.GetByTestId("tool-card").First).ToContainTextAsync("went on with call 2");
+        await Assertions.Expect(page.GetByText("no outcome recorded")).ToHaveCountAsync(0);
+        await Shots.TakeAsync(page, "agent-transcript");
+    }
+
     private sealed class Refunder(IChatClient model) : IAgent<Ticket, Ticket>
     {
         public async Task<Ticket> ExecuteAsync(Ticket input, AgentContext context, CancellationToken cancellationToken)

@@ -17,6 +17,8 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
 
     public MarkReads Marks { get; } = new(reads);
 
+    public CallAgentReads Agents { get; } = new(reads);
+
     public Task<IReadOnlyList<string>> LabelsAsync(Guid runId, CancellationToken cancellationToken) =>
         LabelReads.OfAsync(reads, runId, cancellationToken);
 
@@ -321,23 +323,52 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
         return call with { Answered = whole is null ? null : JsonSerializer.Deserialize<JsonElement>(whole), Bytes = bytes };
     }
 
-    /// <summary>Returns a condition that excludes what workers wrote after the file's moment.</summary>
-    public Task<IReadOnlyList<LaneCalls>> LaneCallsAsync(RunFile file, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<LaneCalls>> LaneCallsAsync(RunFile file, CancellationToken cancellationToken)
     {
         var until = Until(file, $"at");
-        return reads.QueryAsync(
+        var agents = await Agents.ByLaneAsync(file, cancellationToken);
+        return await reads.QueryAsync(
             $"""
             SELECT step_id, compensating, count(CASE WHEN code IS NOT NULL AND status <> 'succeeded' THEN 1 END) AS failed
             FROM coordination.coord_v1_journal
             WHERE run_id = {file.Run.RunId} AND {JournalKind.InSql.IsIntentOrOutcome}{until} AND {JournalKind.InSql.IsNotHistory}
             GROUP BY step_id, compensating ORDER BY min(seq)
             """,
-            row => new LaneCalls(row.Text("step_id"), row.Bool("compensating"), row.Long("failed")),
+            row => new LaneCalls(row.Text("step_id"), row.Bool("compensating"), row.Long("failed"))
+            {
+                Agents = [.. agents[(row.Text("step_id"), row.Bool("compensating"))]],
+            },
             cancellationToken
         );
     }
 
-    private static Sql Until(RunFile file, Sql column) => file.WrittenUntil is { } end ? (Sql)$" AND {column} <= {end}" : Sql.Empty;
+    /// <summary>Returns the executions of the attempts that were claimed more than once. The claim shows the last one even if it has recorded nothing.</summary>
+    public Task<IReadOnlyList<StepExecution>> ExecutionsAsync(RunFile file, CancellationToken cancellationToken)
+    {
+        var (runId, recorded, claimed) = (file.Run.RunId, Until(file, $"at"), Until(file, $"claimed_at"));
+        return reads.QueryAsync(
+            $"""
+            SELECT * FROM (SELECT step_id, compensating, attempt, epoch, min(at) AS first_at, max(at) AS last_at,
+                count(*) OVER (PARTITION BY step_id, compensating, attempt) AS executions
+              FROM (SELECT step_id, compensating, attempt, epoch, at FROM coordination.coord_v1_journal WHERE run_id = {runId}{recorded}
+                UNION ALL SELECT step_id, compensating, attempt, epoch, claimed_at FROM coordination.coord_v1_claims WHERE run_id = {runId}{claimed}) AS signs
+              GROUP BY step_id, compensating, attempt, epoch) AS counted
+            WHERE executions > 1 ORDER BY first_at LIMIT {MaxEntries}
+            """,
+            row => new StepExecution(
+                row.Text("step_id"),
+                row.Bool("compensating"),
+                row.Int("attempt"),
+                row.Long("epoch"),
+                row.Time("first_at"),
+                row.Time("last_at")
+            ),
+            cancellationToken
+        );
+    }
+
+    /// <summary>Returns a condition that excludes what workers wrote after the file's moment.</summary>
+    public static Sql Until(RunFile file, Sql column) => file.WrittenUntil is { } end ? (Sql)$" AND {column} <= {end}" : Sql.Empty;
 
     private Task<IReadOnlyList<PlanStepRow>> PlanAsync(Guid runId, CancellationToken cancellationToken) =>
         reads.QueryAsync(

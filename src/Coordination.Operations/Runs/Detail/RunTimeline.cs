@@ -15,7 +15,17 @@ public sealed record Timeline(DateTimeOffset From, DateTimeOffset To, DateTimeOf
 }
 
 /// <summary>A lane that has model or tool calls, and how many of their tries failed.</summary>
-internal sealed record LaneCalls(string StepId, bool Undo, long Failed);
+internal sealed record LaneCalls(string StepId, bool Undo, long Failed)
+{
+    /// <summary>Empty unless calls name the framework's agents that made them.</summary>
+    public IReadOnlyList<AgentCalls> Agents { get; init; } = [];
+}
+
+/// <summary>The calls of one of a framework's agents. Those without an agent have no name.</summary>
+internal sealed record AgentCalls(string? Name, IReadOnlyList<CallTime> Calls);
+
+/// <summary>When a call ended, or when it began if it has no outcome, and whether one of its tries failed.</summary>
+internal sealed record CallTime(DateTimeOffset At, long DurationMs, bool Failed);
 
 /// <summary>
 /// A step's lane. Critical: on the longest chain of steps, the one that decided how long the run took. TookMs: of what is over; Since: when what still goes on began.
@@ -61,16 +71,19 @@ internal static class RunTimeline
     private const string CleanUp = "clean-up";
 
     // A shorter way to a worker and back is no wait.
-    private static readonly TimeSpan ShortestQueue = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan ShortestQueue = TimeSpan.FromMilliseconds(250);
 
     /// <param name="file">As it is, or was: then nothing of it is later than its last entry.</param>
     /// <param name="now">The database clock.</param>
-    public static Timeline Of(RunFile file, DateTimeOffset now)
+    /// <param name="executions">Those of the attempts that have several.</param>
+    public static Timeline Of(RunFile file, DateTimeOffset now, IEnumerable<StepExecution>? executions = null)
     {
         var run = RunAt.Of(file.Plan, file.History);
         var at = file.Moment is null ? now : file.LastAt;
         var end = run.EndedAt ?? at;
         var all = Bars(file, run.EndedAt);
+        foreach (var ofStep in (executions ?? []).GroupBy(one => one.StepId).Where(step => all.ContainsKey(step.Key)))
+            all[ofStep.Key] = InterruptedWork.Show(all[ofStep.Key], ofStep);
         var critical = Critical(file.Plan, all);
         var lanes = new List<TimelineLane>();
         var undo = new List<(int Seq, TimelineLane Lane)>();

@@ -4,7 +4,11 @@ using System.Text.Json;
 namespace Coordination.Operations;
 
 /// <summary>What a step has done: the lines of its journal, the first 200, and who worked on it. More: there are other lines.</summary>
-internal sealed record StepCalls(IReadOnlyList<StepWorker> Workers, IReadOnlyList<JournalRow> Rows, bool More);
+internal sealed record StepCalls(IReadOnlyList<StepWorker> Workers, IReadOnlyList<JournalRow> Rows, bool More)
+{
+    /// <summary>The framework's agents that made the calls, by the calls' keys.</summary>
+    public IReadOnlyDictionary<string, string>? Agents { get; init; }
+}
 
 /// <summary>Who had an attempt. Crashes: processes that vanished with it before.</summary>
 internal sealed record StepWorker(int Attempt, bool Compensating, string Worker, int Crashes, DateTimeOffset ClaimedAt);

@@ -74,6 +74,9 @@ internal sealed record TranscriptCall(int Number)
 {
     public required string Model { get; set; }
 
+    /// <summary>The framework's agent that made the call; null if none was named.</summary>
+    public string? Agent { get; init; }
+
     /// <summary>Null unless they are new or have changed.</summary>
     public string? Instructions { get; init; }
 
@@ -123,4 +126,10 @@ internal sealed record TranscriptTool(string Name)
 
     /// <summary>The attempt that first called the tool. After an approval, that is later than the model's request.</summary>
     public int? Attempt { get; set; }
+
+    /// <summary>The framework's agent that made the call; null if none was named.</summary>
+    public string? Agent { get; set; }
+
+    /// <summary>The model call with which the step went on, if the journal has no call for the request, as for a handoff or a sub-agent.</summary>
+    public int? FollowedBy { get; set; }
 }

@@ -50,6 +50,9 @@ internal sealed class ToolCards
         return null;
     }
 
+    /// <summary>Notes that a model call begins while requests have no record.</summary>
+    public void Followed(int call) => pending.ForEach(one => one.Card.FollowedBy ??= call);
+
     /// <summary>Returns the calls that a record carries out: several if the model made equal calls in one iteration, none if the agent made the call.</summary>
     public List<TranscriptTool> Take(JournalRecord record)
     {
@@ -72,6 +75,7 @@ internal sealed class ToolCards
         var named = pending.FindAll(one => JournalKind.IsRefusalOf(record, one.Card.Name));
         var found = named.FindLast(one => one.HasArgumentsOf(record)) ?? (named is [var only] ? only : null);
         pending.Remove(found!);
+        found?.Card.FollowedBy = null;
         return found?.Card;
     }
 

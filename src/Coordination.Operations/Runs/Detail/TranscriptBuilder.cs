@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Coordination.Operations;
 
 /// <summary>Turns the journal of one step into a transcript that has each message once. Pure. The records may contain anything.</summary>
-internal sealed class TranscriptBuilder(bool isErased)
+internal sealed class TranscriptBuilder(bool isErased, IReadOnlyDictionary<string, string>? agents)
 {
     /// <summary>The approximate limit on the size of a transcript, in characters.</summary>
     public const int MaxSize = 8 * 1024 * 1024;
@@ -33,13 +33,15 @@ internal sealed class TranscriptBuilder(bool isErased)
     /// <param name="records">The step's records, oldest first.</param>
     /// <param name="isErased">Omits the notes about missing prompts and answers, which would name a wrong cause.</param>
     /// <param name="answers">The answers to the step's questions, oldest first. Each follows the attempt that asked.</param>
+    /// <param name="agents">The agents of the calls by their keys.</param>
     public static TranscriptBuilder Of(
         IEnumerable<JournalRecord> records,
         bool isErased = false,
-        IEnumerable<TranscriptAnswer>? answers = null
+        IEnumerable<TranscriptAnswer>? answers = null,
+        IReadOnlyDictionary<string, string>? agents = null
     )
     {
-        var builder = new TranscriptBuilder(isErased);
+        var builder = new TranscriptBuilder(isErased, agents);
         var waiting = new Queue<TranscriptAnswer>(answers ?? []);
         foreach (var record in records.TakeWhile(_ => !builder.IsFull))
         {
@@ -105,7 +107,9 @@ internal sealed class TranscriptBuilder(bool isErased)
             AddStoppedCall(record);
         else if (record.Code is not null)
             entries.Add(EntryOf(record) with { Note = $"{record.Code}: {record.Detail}" });
-        else if (record is { Result: not null, Tool: not (JournalKind.TurnMessageTool or JournalKind.TurnCommandTool) })
+        else if (
+            record is { Result: not null, Tool: not (JournalKind.TurnMessageTool or JournalKind.TurnCommandTool or JournalKind.NotesTool) }
+        )
             entries.Add(EntryOf(record) with { Tool = new TranscriptTool(record.Tool ?? "checkpoint") { Result = ResultOf(record) } });
     }
 
@@ -118,11 +122,13 @@ internal sealed class TranscriptBuilder(bool isErased)
     private TranscriptCall AddCall(JournalRecord record, JournaledPrompt prompt)
     {
         var number = ++calls;
+        cards.Followed(number);
         var overlap = shown.Asked(number, prompt.Messages);
         var (instructions, options) = prompt.IsEmpty ? previous : SettingsOf(prompt);
         var call = new TranscriptCall(number)
         {
             Model = Text.Bounded(UntrustedJson.Parse(record.Args)?.At("model").AsString() ?? "model", 200),
+            Agent = agents?.GetValueOrDefault(record.Key!),
             Instructions = instructions == previous.Instructions ? null : Counted(Changed(instructions, number)),
             Options = options == previous.Options ? null : Counted(options is "" ? "none" : options),
             Prompt =
@@ -231,6 +237,7 @@ internal sealed class TranscriptBuilder(bool isErased)
             if (record.Kind == JournalKind.Intent || record is { Kind: JournalKind.Outcome, Class: "pure" })
                 tool.Tries++;
             tool.Attempt ??= record.Attempt;
+            (tool.Agent, tool.FollowedBy) = (agents?.GetValueOrDefault(key), null);
             tool.Write ??= record.Class is null ? null : record.Class != "pure";
             tool.Outcome = record.Kind == JournalKind.Intent ? null : OutcomeOf(record);
             tool.Result = ResultOf(record) ?? tool.Result;

@@ -52,7 +52,8 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
             var built = TranscriptBuilder.Of(
                 await journal.WithResultsAsync(records, cancellationToken),
                 isErased: file.Erasure is not null,
-                answers: AnswersOf(file, payloads, contents.GetValueOrDefault(step.StepId))
+                answers: AnswersOf(file, payloads, contents.GetValueOrDefault(step.StepId)),
+                agents: records is [] ? null : await page.Agents.ByKeyAsync(file, step.StepId, cancellationToken)
             );
             var notice =
                 more || built.IsFull ? "The transcript is too long to show in full. Its later calls are missing."

@@ -46,6 +46,11 @@ export interface AdmissionRow {
   refusals: number
 }
 
+export interface AgentCalls {
+  name: string | null
+  calls: CallTime[]
+}
+
 export interface AgentFigureList {
   since: Time | null
   rows: AgentFigures[]
@@ -358,6 +363,12 @@ export interface CallContents {
   asked: unknown
   answered: unknown
   bytes: number
+}
+
+export interface CallTime {
+  at: Time
+  durationMs: number
+  failed: boolean
 }
 
 /** A call that had been admitted when a stop came into force and has not ended: it may still reach its target. */
@@ -739,6 +750,7 @@ export interface LaneCalls {
   stepId: string
   undo: boolean
   failed: number
+  agents: AgentCalls[]
 }
 
 export interface LastEffectCall {
@@ -1782,6 +1794,7 @@ export interface StepCalls {
   workers: StepWorker[]
   rows: JournalRow[]
   more: boolean
+  agents: Record<string, string> | null
 }
 
 export interface StepContents {
@@ -1986,6 +1999,7 @@ export interface TranscriptAnswer {
 export interface TranscriptCall {
   number: number
   model: string
+  agent: string | null
   instructions: string | null
   options: string | null
   prompt: TranscriptMessage[]
@@ -2040,6 +2054,8 @@ export interface TranscriptTool {
   write: boolean | null
   tries: number
   attempt: number | null
+  agent: string | null
+  followedBy: number | null
 }
 
 /** How long runs of a kind usually take, of those that completed last. */

@@ -45,26 +45,55 @@ export const CallsToggle = ({ lane }: { lane: TimelineLane }) => {
   )
 }
 
+const CallBar = ({ from, ms, placed, failed }: { from: number; ms: number; placed: Placed; failed?: boolean }) => {
+  const x = (time: number) => Math.max(0, placed.scale.x(Math.min(time, placed.to)))
+  return (
+    <span
+      className={`${css.mark} bar`}
+      data-failed={failed || undefined}
+      style={{ left: `min(${x(from) * 100}%, calc(100% - 6px))`, width: `${(x(from + ms) - x(from)) * 100}%` }}
+    />
+  )
+}
+
+/** A row for each of the framework's agents in a step, with a bar for each of its calls. */
+const AgentRows = ({ agents, placed }: { agents: LaneCalls['agents']; placed: Placed }) =>
+  agents.length > 0 && (
+    <div className={css.children}>
+      <ol aria-label="Calls by agent">
+        {agents.map(({ name, calls }) => (
+          <li key={name ?? ''} className={css.lane} data-testid="agent-row" data-call="agent">
+            <div className={css.laneName}>
+              <Icon name="agents" />
+              {name === null ? <span className="muted">no agent named</span> : <Untrusted text={name} line />}
+            </div>
+            <div className={css.track} aria-hidden="true">
+              {calls.map(({ at, durationMs, failed }, index) => (
+                <CallBar key={index} from={Date.parse(at) - durationMs} ms={durationMs} placed={placed} failed={failed} />
+              ))}
+            </div>
+            <div className={css.laneEnd}>{plural(calls.length, 'call')}</div>
+          </li>
+        ))}
+      </ol>
+    </div>
+  )
+
 const CallRow = ({ call, placed }: { call: StepCall; placed: Placed }) => {
   const [icon, what] = callKinds[call.kind]
-  const x = (time: number) => Math.max(0, placed.scale.x(Math.min(time, placed.to)))
-  const from = startOf(call)
   const failed = hasFailed(call)
   return (
     <li className={css.lane} data-testid="call-row" data-call={call.kind} data-failed={failed || undefined}>
       <div className={css.laneName} title={what}>
         <Icon name={icon} />
-        <Untrusted text={call.name} line />
+        <Untrusted text={call.agent ? `${call.agent}: ${call.name}` : call.name} line />
         {call.kind === 'effect' ? <Tag tone="warn">write</Tag> : <span className="muted">{call.kind}</span>}
         {call.state !== 'succeeded' && (
           <Tag tone={failed ? 'bad' : 'idle'}>{call.state === 'retryable' ? 'Failed' : (callState(call) ?? 'no outcome')}</Tag>
         )}
       </div>
       <div className={css.track} aria-hidden="true">
-        <span
-          className={`${css.mark} bar`}
-          style={{ left: `min(${x(from) * 100}%, calc(100% - 6px))`, width: `${(x(from + (call.durationMs ?? 0)) - x(from)) * 100}%` }}
-        />
+        <CallBar from={startOf(call)} ms={call.durationMs ?? 0} placed={placed} />
       </div>
       <div className={css.laneEnd}>
         {call.costMicroUsd !== null && <span className="truncate">{callCost(call)}</span>}
@@ -85,9 +114,12 @@ const Rows = ({ lane, placed }: { lane: TimelineLane; placed: Placed }) => {
   return (
     <div className={css.children}>
       <View query={query} what="its calls" rows={2}>
-        {({ rows, more }) => (
+        {({ rows, more, agents }) => (
           <ol aria-label="Calls">
-            {callsOf(rows.filter(row => row.compensating === lane.undo && (row.kind === 'intent' || row.kind === 'outcome'))).map(call => (
+            {callsOf(
+              rows.filter(row => row.compensating === lane.undo && (row.kind === 'intent' || row.kind === 'outcome')),
+              agents,
+            ).map(call => (
               <CallRow key={call.seqs[0]} call={call} placed={placed} />
             ))}
             {more && (
@@ -102,9 +134,9 @@ const Rows = ({ lane, placed }: { lane: TimelineLane; placed: Placed }) => {
   )
 }
 
-/** A step's model and tool calls on the timeline's scale. They are loaded when the lane is expanded. */
-export const CallLanes = ({ lane, placed }: { lane: TimelineLane; placed: Placed }) =>
-  useExpanded(lane)[0] && <Rows lane={lane} placed={placed} />
+/** A step's model and tool calls on the timeline's scale: by agent, or one by one when the lane is expanded. */
+export const CallLanes = ({ lane, calls, placed }: { lane: TimelineLane; calls: LaneCalls; placed: Placed }) =>
+  useExpanded(lane)[0] ? <Rows lane={lane} placed={placed} /> : <AgentRows agents={calls.agents} placed={placed} />
 
 /** The same rows below the timeline's text view. */
 export const CallsAsText = ({ placed }: { placed: Placed }) =>
@@ -117,7 +149,7 @@ export const CallsAsText = ({ placed }: { placed: Placed }) =>
             <Untrusted text={titleOf(lane)} />
             {calls.failed > 0 && <Tag tone="bad">{plural(calls.failed, 'failed call')}</Tag>}
           </div>
-          <CallLanes lane={lane} placed={placed} />
+          <CallLanes lane={lane} calls={calls} placed={placed} />
         </div>
       ),
   )

@@ -16,7 +16,7 @@ import { asOf, transcriptHref, useRun } from './context'
 import { Took, Worked } from './Moment'
 import css from './step.module.css'
 import { isCleanUp, timeIn, worked } from './timelineLayout'
-import { Bodies, Body, Exchange } from './Transcript'
+import { AgentTag, Bodies, Body, Exchange } from './Transcript'
 import { barDetail, barOutcome, barPhase } from './labels'
 
 /** A tool that a model called has no entry of its own: it stands in the model's answer. */
@@ -39,6 +39,7 @@ const Call = ({ call, other, contents }: { call: StepCall; other: boolean; conte
           <span className="visually-hidden">{what}: </span>
           <Untrusted text={call.name} line />
         </strong>
+        <AgentTag agent={call.agent} />
         {state && <Tag tone={call.code ? 'bad' : undefined}>{state}</Tag>}
         {other && <span className="muted">attempt {call.attempt}</span>}
         <span className="grow" />
@@ -66,7 +67,7 @@ const Calls = ({ data, lane, bar, contents }: { data: StepCalls; lane: TimelineL
   // Undoing is counted on after the attempts; for a person its first try is its first.
   const before = lane.undo ? (detail.steps.find(step => step.stepId === lane.stepId)?.attempt ?? 0) : 0
   const rows = data.rows.filter(row => row.compensating === lane.undo).map(row => ({ ...row, attempt: row.attempt - before }))
-  const calls = callsOf(rows)
+  const calls = callsOf(rows, data.agents)
   const spent = spentOn(calls)
   const workers = data.workers.filter(one => one.compensating === lane.undo)
   const worker = bar.attempt === null ? workers.at(-1) : workers.findLast(one => one.attempt - before === bar.attempt)

@@ -57,10 +57,13 @@ const tickName = (tick: Placed['ticks'][number], before?: Placed['ticks'][number
   return before && duration(before.ms) === name ? '' : name
 }
 
-/** An attempt that resumes after a suspension is not retried again. */
+/** An attempt that resumes after a suspension or a crash is not retried again. */
 const startsRetry = (bars: readonly PlacedBar[], index: number): boolean => {
   const attempt = bars[index]?.bar.attempt ?? 1
-  return attempt > 1 && !bars.slice(0, index).some(({ bar }) => bar.kind === 'suspended' && bar.attempt === attempt)
+  return (
+    attempt > 1 &&
+    !bars.slice(0, index).some(({ bar }) => (bar.kind === 'suspended' || bar.outcome === 'stopped') && bar.attempt === attempt)
+  )
 }
 
 const TranscriptLink = ({ step }: { step: string }) => {
@@ -170,7 +173,7 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
             </span>
             <TranscriptLink step={lane.stepId} />
           </div>
-          {calls && <CallLanes lane={lane} placed={placed} />}
+          {calls && <CallLanes lane={lane} calls={calls} placed={placed} />}
           {!lane.undo && <StepChildren step={lane.stepId} placed={placed} />}
         </div>
       )
@@ -218,8 +221,8 @@ const Legend = ({ lanes }: { lanes: readonly TimelineLane[] }) => (
 const Picked = ({ timeline, event, pick }: { timeline: Timeline; event: string; pick: (seq: number | null) => void }) => {
   const [shown, show] = useState(false)
   const lane = timeline.lanes.find(item => item.bars.some(bar => String(bar.seq) === event))
-  // The way to a worker and the work are one event.
-  const bars = lane?.bars.filter((bar, place) => bar.kind !== 'queue' || lane.bars[place + 1]?.seq !== bar.seq) ?? []
+  // The way to a worker, interrupted work and the work are one event.
+  const bars = lane?.bars.filter((bar, place) => lane.bars[place + 1]?.seq !== bar.seq) ?? []
   const index = bars.findIndex(item => String(item.seq) === event)
   const bar = bars[index]
   return (
@@ -228,7 +231,7 @@ const Picked = ({ timeline, event, pick }: { timeline: Timeline; event: string; 
       <StepPanel
         lane={lane}
         bar={bar}
-        queued={lane.bars.find(item => item.kind === 'queue' && item.seq === bar.seq && item !== bar)}
+        queued={lane.bars.findLast(item => item.kind === 'queue' && item.seq === bar.seq && item !== bar)}
         place={[index, bars.length]}
         step={by => pick(bars[index + by]?.seq ?? null)}
         close={() => pick(null)}

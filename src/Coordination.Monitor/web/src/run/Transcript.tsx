@@ -71,6 +71,14 @@ const Value = ({ label, value }: { label: string; value: unknown }) => {
   )
 }
 
+/** The framework's agent that has made a call. */
+export const AgentTag = ({ agent }: { agent: string | null | undefined }) =>
+  agent && (
+    <span className="truncate" title="Agent" data-testid="call-agent">
+      by <Untrusted text={agent} line />
+    </span>
+  )
+
 /** A tool call with its result. */
 const ToolCard = ({ tool }: { tool: TranscriptTool }) => (
   <div
@@ -84,9 +92,15 @@ const ToolCard = ({ tool }: { tool: TranscriptTool }) => (
       <strong className="truncate">
         <Untrusted text={tool.name} line />
       </strong>
+      <AgentTag agent={tool.agent} />
       {tool.write && <Tag tone="warn">write</Tag>}
       {tool.write === false && <span className="muted">read</span>}
-      {(tool.outcome !== null || tool.result === null) && <Status outcome={tool.outcome} />}
+      {(tool.outcome !== null || tool.result === null) &&
+        (tool.followedBy === null ? (
+          <Status outcome={tool.outcome} />
+        ) : (
+          <span className="muted">left to the agent’s code, which went on with call {tool.followedBy}</span>
+        ))}
       {tool.tries > 1 && <span className="muted">{tool.tries} tries</span>}
       <span className="grow" />
       <Figures outcome={tool.outcome} />
@@ -198,6 +212,7 @@ const ModelCall = ({ call, quiet }: { call: TranscriptCall; quiet: boolean }) =>
       <strong className="truncate">
         Call {call.number}: <Untrusted text={call.model} line />
       </strong>
+      <AgentTag agent={call.agent} />
       <Status outcome={call.outcome} />
       {call.finishReason !== null && (
         <Tag tone={usualFinish.has(call.finishReason) ? undefined : 'warn'} title="Finish reason">

@@ -1,4 +1,4 @@
-import type { JournalRow, TranscriptEntry } from '../api/types'
+import type { JournalRow, StepCalls, TranscriptEntry } from '../api/types'
 import { spendText } from '../ui/format'
 import type { IconName } from '../ui/Icon'
 import { effectMark } from '../ui/marks'
@@ -8,6 +8,7 @@ export interface StepCall {
   /** Lines of the journal that are about it; the first names it. */ seqs: readonly number[]
   kind: 'model' | 'read' | 'effect' | 'value' | 'word'
   name: string
+  /** The framework's agent that made it. */ agent: string | undefined
   at: string
   attempt: number
   state: string | null
@@ -53,10 +54,11 @@ const sumOf = (calls: readonly Costed[]) => ({
 export const rowCost = (row: JournalRow): string => (isPaid(row) ? spendText(sumOf([row])) : '–')
 export const callCost = (call: Costed): string => (call.costMicroUsd === null ? 'cost unknown' : spendText(sumOf([call])))
 
-const callOf = (row: JournalRow): StepCall => ({
+const callOf = (row: JournalRow, agents: StepCalls['agents']): StepCall => ({
   seqs: [row.seq],
   kind: kindOf(row),
   name: row.model ?? (isModel(row) ? 'model' : (row.tool ?? 'call')),
+  agent: row.key === null ? undefined : agents?.[row.key],
   at: row.at,
   attempt: row.attempt,
   state: row.status,
@@ -69,11 +71,11 @@ const callOf = (row: JournalRow): StepCall => ({
 })
 
 /** The calls of a step in order. An end belongs to the last announcement with its key; what has none, as a read, stands by itself. */
-export const callsOf = (rows: readonly JournalRow[]): readonly StepCall[] => {
+export const callsOf = (rows: readonly JournalRow[], agents: StepCalls['agents'] = null): readonly StepCall[] => {
   const calls: StepCall[] = []
   const open = new Map<string, number>()
   for (const row of rows) {
-    const call = callOf(row)
+    const call = callOf(row, agents)
     const begun = row.kind === 'outcome' && row.key !== null ? open.get(row.key) : undefined
     const before = begun === undefined ? undefined : calls[begun]
     if (begun !== undefined && before) {
