@@ -8,17 +8,37 @@ internal static class InitCommand
 {
     public static Command Build(Terminal terminal)
     {
-        var language = new Argument<string>("LANGUAGE") { Description = "The project's language." };
-        language.AcceptOnlyFromAmong("python", "typescript", "csharp");
+        var language = new Argument<string?>("LANGUAGE")
+        {
+            Description = "The project's language. It may be left out for a framework that has only one.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        language.CompletionSources.Add(ProjectTemplate.Languages);
         var folder = new Argument<string>("FOLDER") { Description = "Where to write it.", DefaultValueFactory = _ => "." };
+        var framework = new Option<string?>("--framework")
+        {
+            Description =
+                "Start from an agent of this framework, made durable: "
+                + string.Join(", ", ProjectTemplate.Frameworks.Select(one => $"{one.Key} ({string.Join(" or ", one)})"))
+                + ".",
+            HelpName = "NAME",
+        };
         var packages = new Option<string?>("--packages")
         {
             Description = "The folder with a release's wheel, npm package or NuGet packages. Default: packages, beside the project.",
             HelpName = "FOLDER",
         };
-        var command = new Command("init", "Write a small project with an agent and its test.") { language, folder, packages }.WithExamples(
+        var command = new Command("init", "Write a small project with an agent and its test.")
+        {
+            language,
+            folder,
+            framework,
+            packages,
+        }.WithExamples(
             "coordination init python shop",
-            "coordination init typescript shop --packages ~/Downloads"
+            "coordination init typescript shop --packages ~/Downloads",
+            "coordination init python shop --framework openai-agents",
+            "coordination init shop --framework langgraph"
         );
         Invocation.Attach(
             command,
@@ -26,13 +46,17 @@ internal static class InitCommand
             async (invocation, cancellationToken) =>
             {
                 var arguments = invocation.Arguments;
-                var target = FullPath(arguments.GetValue(folder)!);
+                var (first, kind) = (arguments.GetValue(language), arguments.GetValue(framework));
+                // A framework may imply the language, and a single argument is then the folder.
+                var isFolder =
+                    kind is not null && !ProjectTemplate.Languages.Contains(first) && arguments.GetResult(folder) is not { Tokens: [_] };
+                var target = FullPath((isFolder ? first : null) ?? arguments.GetValue(folder)!);
                 var source = FullPath(arguments.GetValue(packages) ?? Path.Combine(target, "..", "packages"));
-                var files = ProjectTemplate.Files(arguments.GetValue(language)!, Path.GetRelativePath(target, source));
+                var files = ProjectTemplate.Files(LanguageOf(isFolder ? null : first, kind), kind, Path.GetRelativePath(target, source));
                 await WriteAsync(target, files, cancellationToken);
                 invocation.Output.Show(
                     new { folder = target, files = files.Keys },
-                    _ => invocation.Output.Line($"Wrote {string.Join(", ", files.Keys)} to {target}.\n\n{files["README.md"]}")
+                    _ => invocation.Output.Lines($"Wrote {string.Join(", ", files.Keys)} to {target}.\n\n{files["README.md"]}")
                 );
                 if (!Directory.Exists(source))
                     invocation.Output.Note(
@@ -44,6 +68,28 @@ internal static class InitCommand
         return command;
 
         string FullPath(string path) => Path.GetFullPath(Path.Combine(terminal.Folder ?? ".", path));
+    }
+
+    private static string LanguageOf(string? named, string? framework)
+    {
+        var frameworks = ProjectTemplate.Frameworks.Select(one => one.Key).ToList();
+        string[] possible = framework is null ? ProjectTemplate.Languages : [.. ProjectTemplate.Frameworks[framework]];
+        var choices = possible is [.., _, _] ? $"{string.Join(", ", possible[..^1])} or {possible[^1]}" : string.Concat(possible);
+        return (named, possible) switch
+        {
+            (_, []) => throw Usage(
+                $"The framework '{Text.Bounded(framework!, 64)}' is unknown{Nearest.Hint(framework!, frameworks)}. It must be one of {string.Join(", ", frameworks)}."
+            ),
+            (null, [var only]) => only,
+            (null, _) => throw Usage($"Name the project's language first: {choices}."),
+            _ when possible.Contains(named) => named,
+            _ when ProjectTemplate.Languages.Contains(named) => throw Usage(
+                $"The framework {framework} has no project in {named}. Use {choices}."
+            ),
+            _ => throw Usage($"The language '{Text.Bounded(named, 64)}' is unknown{Nearest.Hint(named, possible)}. Use {choices}."),
+        };
+
+        static CommandFailure Usage(string message) => new(ExitCode.Usage, message);
     }
 
     private static async Task WriteAsync(string folder, IReadOnlyDictionary<string, string> files, CancellationToken cancellationToken)
