@@ -76,6 +76,7 @@ internal sealed record ReleaseDefaults(string Release)
             ComparesResumedSteps = true,
             OutlinesPrompts = true,
             RestoresToolContexts = true,
+            TracesTimers = true,
             RefusesThreadsInTimeouts = true,
         };
 
@@ -92,6 +93,7 @@ internal sealed record ReleaseDefaults(string Release)
             ("omitsReplayedLogs", OmitsReplayedLogs),
             ("failsAtUnhandledErrors", FailsAtUnhandledErrors),
             ("restoresToolContexts", RestoresToolContexts),
+            ("tracesTimers", TracesTimers),
             ("refusesThreadsInTimeouts", RefusesThreadsInTimeouts),
         }
         where behavior.IsOn
@@ -194,6 +196,9 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether an SDK records what a tool changes in its framework's context, and restores that in a replay.</summary>
     public bool RestoresToolContexts { get; private init; }
+
+    /// <summary>Whether a timer that limits a durable wait fails a TypeScript step also if it was started earlier than that wait.</summary>
+    public bool TracesTimers { get; private init; }
 
     /// <summary>Whether a Python step fails if its own code starts a thread job inside a durable time limit, which could not end it.</summary>
     public bool RefusesThreadsInTimeouts { get; private init; }
