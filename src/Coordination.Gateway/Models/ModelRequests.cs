@@ -80,6 +80,11 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
             );
         }
 
+        ToolScopes.Refuse(
+            session,
+            wire.FunctionsWithParameters().Intersect(json.Texts("unscopedTools")),
+            "Name the arguments that identify its effect in its option scope. If one effect per step is right, set its option once."
+        );
         ReportUnjournaledTools(request, wire);
         var relay = new StreamRelay(request, wire, keepsEvents: session.Defaults.HonorsClientOptions);
         var call = new WireCall(wire, options)

@@ -13,7 +13,7 @@ internal static class OfferedFunctions
 
     public static IEnumerable<string> In(JsonElement body, string? userAgent)
     {
-        List<JsonElement> functions = [.. FunctionsIn(body.At("tools")), .. body.At("functions").AsItems()];
+        var functions = All(body);
         var isExtraction =
             functions.Count == 1
             && body.At("tool_choice").At("type").AsString() is "function" or "tool"
@@ -22,6 +22,18 @@ internal static class OfferedFunctions
             ? []
             : functions.Where(function => !IsBuiltIn(function)).Select(function => function.At("name").AsString()).OfType<string>();
     }
+
+    /// <summary>Returns the names of the functions that take arguments.</summary>
+    public static IEnumerable<string> WithParameters(JsonElement body) =>
+        All(body)
+            .Where(function => ToolScopes.HasParameters(ParametersOf(function)))
+            .Select(function => function.At("name").AsString())
+            .OfType<string>();
+
+    private static List<JsonElement> All(JsonElement body) => [.. FunctionsIn(body.At("tools")), .. body.At("functions").AsItems()];
+
+    private static JsonElement ParametersOf(JsonElement function) =>
+        function.At("parameters") is { ValueKind: JsonValueKind.Object } given ? given : function.At("input_schema");
 
     private static IEnumerable<JsonElement> FunctionsIn(JsonElement tools) =>
         tools
@@ -39,7 +51,7 @@ internal static class OfferedFunctions
     private static bool IsBuiltIn(JsonElement function)
     {
         var (name, description) = (function.At("name").AsString() ?? "", function.At("description").AsString() ?? "");
-        var parameters = function.At("parameters") is { ValueKind: JsonValueKind.Object } given ? given : function.At("input_schema");
+        var parameters = ParametersOf(function);
         return IsHandoff(name, description, parameters)
             // An agent as a tool of OpenAI Agents in Python. Its own requests are journaled and judged.
             || parameters.At("title").AsString() == "AgentAsToolInput"

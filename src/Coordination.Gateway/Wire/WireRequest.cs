@@ -134,6 +134,9 @@ internal sealed class WireRequest
     /// <inheritdoc cref="OfferedFunctions"/>
     public IEnumerable<string> Functions(string? userAgent) => Format.Generates ? OfferedFunctions.In(body, userAgent) : [];
 
+    /// <inheritdoc cref="OfferedFunctions.WithParameters"/>
+    public IEnumerable<string> FunctionsWithParameters() => Format.Generates ? OfferedFunctions.WithParameters(body) : [];
+
     /// <summary>Returns the body for a model, which may be a fallback.</summary>
     public string BodyFor(string? model, List<ChatMessage> repair, bool addsUsage)
     {

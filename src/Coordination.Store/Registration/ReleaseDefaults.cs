@@ -76,6 +76,8 @@ internal sealed record ReleaseDefaults(string Release)
             ComparesResumedSteps = true,
             OutlinesPrompts = true,
             RestoresToolContexts = true,
+            RequiresToolScopes = true,
+            ListsFailedModelCalls = true,
             TracesTimers = true,
             RefusesThreadsInTimeouts = true,
         };
@@ -202,6 +204,15 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether a Python step fails if its own code starts a thread job inside a durable time limit, which could not end it.</summary>
     public bool RefusesThreadsInTimeouts { get; private init; }
+
+    /// <summary>
+    /// Whether a model's tool without a scope is told apart by its arguments or its approvals, or else fails the step. Otherwise a step has one effect of
+    /// it, and a call with other arguments marks the run.
+    /// </summary>
+    public bool RequiresToolScopes { get; private init; }
+
+    /// <summary>Whether a step that returns after a failed model call, and makes no further call, lists it as missing. Otherwise the run is only marked.</summary>
+    public bool ListsFailedModelCalls { get; private init; }
 
     /// <summary>Whether a read in Python or TypeScript is aborted when the code that has started it returns.</summary>
     public bool AbortsLosingReads { get; private init; }

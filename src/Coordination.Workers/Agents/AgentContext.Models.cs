@@ -110,6 +110,10 @@ public abstract partial class AgentContext
     /// Wraps a function as a tool whose calls are effects of this step. The model is told of failures that it can remedy. Other failures are thrown
     /// and end the conversation of a <see cref="ToolLoop(IChatClient, ModelPrice)"/>.
     /// </summary>
+    /// <remarks>
+    /// Under the defaults 0.7, a keyed or irreversible tool with parameters needs a <see cref="EffectTool.Scope"/>, a <see cref="EffectTool.Key"/> or
+    /// <see cref="EffectTool.Once"/>, unless a person approves every call. Otherwise the step fails before a model is offered it.
+    /// </remarks>
     /// <exception cref="ArgumentException">The tool needs a probe, which a function cannot supply.</exception>
     /// <param name="function">The function that the tool calls.</param>
     /// <param name="tool">The declaration of the function's side effect.</param>
@@ -140,7 +144,11 @@ public abstract partial class AgentContext
                 $"Effect tool '{tool.Name}' needs a probe: wrap the call in context.Effect inside the function.",
                 nameof(tool)
             )
-            : new EffectFunction(function, tool, decision, Session) { Approval = new ApprovalGate(function, approval, Session, Questions) };
+            : new EffectFunction(function, tool, decision, Session)
+            {
+                Approval = new ApprovalGate(function, approval, Session, Questions),
+                UndeclaredRepetition = ToolScopes.IsKeyedByArguments(Session, tool) ? 0 : null,
+            };
     }
 #pragma warning restore RS0026
 

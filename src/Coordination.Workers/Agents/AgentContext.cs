@@ -251,7 +251,18 @@ public abstract partial class AgentContext
     internal Task<T> RunAsync<T>(Func<Task<T>> agent)
     {
         SessionIfAny?.Unrecorded.ThrowIfStateIsLost();
-        return SessionIfAny?.Scheduler.Root.RunAsync(agent) ?? agent();
+        return SessionIfAny is { } effects ? InScopeAsync(effects) : agent();
+
+        async Task<T> InScopeAsync(EffectSession session)
+        {
+            var result = await session.Scheduler.Root.RunAsync(agent);
+            if (session is { Settings.Command: ExecuteCommand, Suspension.IsRaised: false })
+            {
+                session.Failures.Returned(function: null);
+            }
+
+            return result;
+        }
     }
 
     /// <summary>Holds the step if its output or an event has a value that a kept model answer was not about.</summary>

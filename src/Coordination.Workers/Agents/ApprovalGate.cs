@@ -42,6 +42,8 @@ internal sealed class ApprovalGate : IApprovalGate
 
     public bool IsDeclared => predicate is not null;
 
+    public bool IsUnconditional => predicate is { HasParameters: false };
+
     private string VerdictName => $"the approval of {function.Name}";
 
     public async ValueTask<bool> IsNeededAsync(EffectIntent intent, AIFunctionArguments arguments)

@@ -62,6 +62,8 @@ internal sealed class ApprovalPredicate
         );
     }
 
+    public bool HasParameters => parameters.Count > 0;
+
     /// <summary>Adds the default values that the function takes for those arguments of the predicate which the call omits.</summary>
     public AIFunctionArguments WithDefaults(AIFunctionArguments arguments)
     {

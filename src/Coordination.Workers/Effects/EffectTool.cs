@@ -112,6 +112,9 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
     /// <summary>Takes a recorded result, and passes the JSON to which <see cref="Trusts"/> refers, if it has any, to the callback.</summary>
     internal Action<JsonElement, Action<JsonElement>> ReadsResult { get; init; } = static (recorded, trust) => trust(recorded);
 
+    /// <summary>Whether nothing in the declaration says which requests are one effect.</summary>
+    internal bool IsUnscoped => this is { Scope.Count: 0, Key: null, Once: false };
+
     /// <summary>Only for such a tool does a worker look for an operator's declaration.</summary>
     internal bool NamesBackend => backend is not null;
 

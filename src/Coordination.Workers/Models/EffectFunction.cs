@@ -45,6 +45,10 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     /// <summary>Whether the tool has a guard or an approval, one of which a contained agent demands.</summary>
     public bool IsDeclared => tool.Requires is not null || Approval?.IsDeclared is true;
 
+    /// <summary>Whether nothing would tell two of its effects apart.</summary>
+    public bool LacksScope =>
+        tool is { Class: not EffectClass.Pure, IsUnscoped: true } && UndeclaredRepetition is null && Approval?.IsUnconditional is not true;
+
     /// <summary>Whether an equal call in a later iteration is made again. Setting a value back to an earlier one must not be taken for a duplicate.</summary>
     private bool IsRepeatable =>
         tool.Class == EffectClass.Pure || (tool.Class == EffectClass.Idempotent && UndeclaredRepetition is not null);
@@ -68,7 +72,10 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
             var isApproved = call is not null && ApprovedCall.Value == call;
             // The approval of an enclosing tool does not cover this one.
             var isCovered = isApproved && KernelFunctions.Find<EffectFunction>(call!.Function) == this;
-            var verdict = Judge(intent, arguments, isCovered || (call?.Function.Name == Name && ToolLoop.NeedsApproval(call.Function)));
+            // Any function invocation calls a marked function only after its approval.
+            var isMarked = call?.Function.Name == Name && ToolLoop.NeedsApproval(call.Function);
+            isApproved |= isMarked && session.Defaults.RequiresToolScopes;
+            var verdict = Judge(intent, arguments, isCovered || isMarked);
             if (verdict is { Reason: { } refusal, Asks: false })
             {
                 return new ToolFailure(ReasonCode.AdmissionDenied, $"The call was not made. {refusal}");

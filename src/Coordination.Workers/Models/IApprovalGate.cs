@@ -9,6 +9,9 @@ internal interface IApprovalGate
     /// <summary>Whether the tool has an approval in this build.</summary>
     bool IsDeclared { get; }
 
+    /// <summary>Whether the approval depends on none of a call's arguments.</summary>
+    bool IsUnconditional { get; }
+
     /// <summary>Whether a person must approve the call. A replay gets the same verdict.</summary>
     ValueTask<bool> IsNeededAsync(EffectIntent intent, AIFunctionArguments arguments);
 

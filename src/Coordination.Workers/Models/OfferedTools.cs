@@ -35,6 +35,7 @@ internal static class OfferedTools
     public static void CheckRequest(EffectSession session, IChatClient model, ChatOptions? options)
     {
         var functions = (options?.Tools ?? []).OfType<AIFunction>().ToList();
+        ToolScopes.CheckOffer(session, functions);
         if (LoopInside(model) is { } loop && functions.Count + (loop.AdditionalTools?.Count ?? 0) > 0)
         {
             Refuse(session, InvokesInside);

@@ -19,7 +19,13 @@ public sealed class The_options_of_a_model_client(ModelHosts hosts)
             (call with { Headers = new() { ["X-Route"] = "secret" } }, "'x-route'. Add it to COORDINATION_MODEL_MAIN_ALLOWED_HEADERS"),
             (call with { Query = new() { ["region"] = "secret" } }, "'region'. Add it to COORDINATION_MODEL_MAIN_ALLOWED_QUERY"),
             (call with { Project = "secret" }, "'openai-project'"),
-            (call with { Headers = new() { ["Authorization"] = "Bearer secret" } }, "COORDINATION_MODEL_MAIN_KEY"),
+            (
+                call with
+                {
+                    Headers = new() { ["Authorization"] = "Bearer secret" },
+                },
+                "Remove the key from the client: the gateway sends that of COORDINATION_MODEL_MAIN_KEY"
+            ),
             (call with { Headers = new() { ["Host"] = "secret.invalid" } }, "COORDINATION_MODEL_MAIN_URL"),
             (call with { Route = "azure", Backend = "azure", Model = "other" }, "deployment 'other'"),
         ];

@@ -26,6 +26,7 @@ public sealed class The_kinds_of_journal_records
     [InlineData(JournalKind.CleanUpInputTool, "clean-up-input")]
     [InlineData(JournalKind.MissingTool, "missing")]
     [InlineData(JournalKind.LoopEndTool, "loop-end")]
+    [InlineData(JournalKind.NotesTool, "notes")]
     [InlineData(JournalKind.QualityTool, "quality")]
     [InlineData(JournalKind.QuestionTool, "question")]
     [InlineData(JournalKind.RequestTool, "http-request")]

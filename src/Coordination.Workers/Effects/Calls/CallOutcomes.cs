@@ -12,6 +12,11 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
     {
         var intent = call.Intent;
         Failpoint.Hit(settings.Command.Compensating ? Failpoints.UndoMade : Failpoints.EffectMade);
+        if (settings.Command is ExecuteCommand)
+        {
+            failures.Returned(intent.Key);
+        }
+
         var status = intent.Tool.VerifiedWithin is null ? EffectStatus.Succeeded : EffectStatus.Accepted;
         var outcome = journal.Outcome(intent, status);
         // Measured after the outcome has its time, so that the start which a replay derives from the two is never too late.

@@ -6,7 +6,8 @@ namespace Coordination.Workers;
 /// Decides what it means when the agent's own code requests one key again. Every execution makes the same requests, so the counts need no record.
 /// 1. After a certain failure, the call is made again under its key.
 /// 2. After a success, the code may mean a loop or a retry. Only the effect's declaration can say which, because no key comes from a counter.
-/// Inside a function or a model's tool call, the earlier result stands, and the run is marked.
+/// Inside a function or a model's tool call, the earlier result stands, and the run is marked. A model's call with other arguments fails the step
+/// instead, if its tool has no scope and the defaults require one.
 /// </summary>
 internal sealed class RepeatedEffects(EffectSession session)
 {
@@ -67,7 +68,7 @@ internal sealed class RepeatedEffects(EffectSession session)
         }
 
         var repeat = $"The step has requested the effect {intent.Tool.Id} again with equal arguments, and it was not made again.";
-        if (intent is { Ordinal: > 0, Tool: { Scope.Count: 0, Key: null, Once: false } })
+        if (intent is { Ordinal: > 0, Tool.IsUnscoped: true })
         {
             Report($"{repeat} {Remedy("If one call is enough, as in a retry, " + Options.Retry)}");
         }
@@ -86,6 +87,12 @@ internal sealed class RepeatedEffects(EffectSession session)
         if (intent.Ordinal > 0 && session.Defaults.RefusesRepeatedEffects)
         {
             Report($"{problem} {remedy}");
+        }
+        else if (intent is { Ordinal: 0, Tool.IsUnscoped: true } && session.Defaults.RequiresToolScopes && EffectScope.Current is null)
+        {
+            Report(
+                $"{problem} Give its tool a scope: the arguments that identify its effect. If one effect per step is right, {Options.Retry}."
+            );
         }
         else if (intent.Ordinal == 0)
         {

@@ -200,7 +200,10 @@ internal sealed class StepFailures(StepJournal journal)
     }
 
     /// <summary>Records what the result lacks although no call has failed for the agent. Only the first cause of each lack is kept.</summary>
-    public void Degraded(string what, string? cause)
+    /// <param name="what">What the result lacks.</param>
+    /// <param name="cause">Why it does.</param>
+    /// <param name="inside">The key of the call whose function lacks it, so that a replay which skips that function restores it.</param>
+    public void Degraded(string what, string? cause, string? inside = null)
     {
         var text = Text.Bounded($"{what}: {cause}", 500);
         lock (gate)
@@ -213,7 +216,40 @@ internal sealed class StepFailures(StepJournal journal)
             missing.Add(text);
         }
 
-        journal.AddLater(journal.Decision(JournalKind.MissingTool, text) with { Code = ReasonCode.Degraded });
+        journal.AddLater(journal.Decision(JournalKind.MissingTool, text) with { Code = ReasonCode.Degraded, ArgsHash = inside });
+    }
+
+    /// <summary>
+    /// Notes that the step's code, or the function of a call, has returned. Returning is not catching: a framework may end a stream in silence at a
+    /// model's failure, so only a later call or a declaration shows that the agent has handled it.
+    /// </summary>
+    /// <param name="function">The call's key; null for the step's code.</param>
+    public void Returned(string? function)
+    {
+        List<EffectFailure> failed;
+        lock (gate)
+        {
+            if (open.Count == 0 || !CatchingHandles)
+            {
+                return;
+            }
+
+            failed = [.. open.Values.Where(one => !one.Retryable && JournalKind.IsModelCall(one.Tool) && !unseen.IsCovered(one))];
+        }
+
+        if (failed.Find(one => unseen.IsLastIn(one, function)) is not { } last)
+        {
+            return;
+        }
+
+        journal.Scheduler.Settings.Warn(
+            $"The agent has returned after a model call had failed with {last.Code}, and has made no further call. Its framework may have swallowed "
+                + $"the error. Let the error propagate, or say what the result lacks with {NameOfMissing}."
+        );
+        if (journal.Defaults.ListsFailedModelCalls)
+        {
+            Degraded("a model's answer", $"{last.Code}: {last.Detail}", function);
+        }
     }
 
     /// <summary>Adds what a child run's result lacks. It excuses no failure, and needs no journal record, because a replay reads the child run again.</summary>

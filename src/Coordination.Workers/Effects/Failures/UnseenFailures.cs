@@ -29,6 +29,25 @@ internal sealed class UnseenFailures(StepJournal journal)
 
     public bool IsInside(EffectFailure failure, string call) => Origins[failure].Scope?.Keys.Contains(call, StringComparer.Ordinal) is true;
 
+    /// <summary>Whether the code of this scope has got the failure, and has made no call since. The step's own code has no key.</summary>
+    public bool IsLastIn(EffectFailure failure, string? scope)
+    {
+        var origin = Origins[failure];
+        lock (Scheduler.Gate)
+        {
+            var after = origin.Call?.Entry.CompletedAfter ?? origin.Request;
+            return origin.Scope?.Key == scope
+                && origin.EndedAfter < int.MaxValue
+                && !Scheduler
+                    .History.InScope(scope)
+                    .Any(state =>
+                        state.Number > after
+                        && state is { IsWithdrawn: false, Request: { IsAwaited: true, Kind: not RequestKind.Checkpoint } }
+                        && state.Number <= Scheduler.Reached
+                    );
+        }
+    }
+
     /// <summary>Notes a declaration of the calling flow.</summary>
     /// <param name="named">The failure that it names; null if it covers all.</param>
     /// <param name="declared">The failures that it has declared.</param>
