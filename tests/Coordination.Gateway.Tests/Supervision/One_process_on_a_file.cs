@@ -130,27 +130,4 @@ public sealed class One_process_on_a_file : IDisposable
         await dev.LineAsync("agents/chore/runs");
         (await workspace.SettledAsync(await workspace.SubmitAsync("chore", new { action = "nothing" }))).Status.ShouldBe("completed");
     }
-
-    /// <summary>Python's other packages come from the tests' own environment.</summary>
-    [Theory]
-    [InlineData("python", "python3 -m pip wheel --no-deps --no-build-isolation --wheel-dir packages", "1 passed")]
-    [InlineData("typescript", "npm pack --ignore-scripts --pack-destination packages", "pass 1")]
-    public async Task Runs_the_project_that_init_has_written_and_its_test_passes(string language, string pack, string passed)
-    {
-        (workspace.Variables["PIP_NO_INDEX"], workspace.Variables["npm_config_prefer_offline"]) = ("1", "true");
-        workspace.Variables["npm_config_audit"] = "false";
-        await workspace.RunAsync("sh", "-c", $"mkdir packages && {pack} '{ManualBlock.Root}/sdks/{language}'");
-
-        var readme = await workspace.RunAsync(Workspace.Tool, "init", language, "--packages", "packages");
-        var commands = string.Concat(readme.Split("```sh").Skip(1).Select(block => block.Split("```")[0]))
-            .Replace("-m venv", "-m venv --system-site-packages")
-            .Replace("dev --watch", $"dev --port {workspace.Port} --watch");
-        var terminal = workspace.Start("sh", "-ec", commands);
-
-        await terminal.LineAsync(passed);
-        var started = await workspace.RunAsync("sh", "-c", (await terminal.LineAsync("curl ")).Replace("curl", "curl -sS --noproxy '*'"));
-        var run = await workspace.SettledAsync(JsonElement.Parse(started).GetProperty("id").GetString()!);
-        run.Output.GetProperty("paid").GetBoolean().ShouldBeTrue();
-        (await workspace.Start(Workspace.Tool, "init", language).ExitCodeAsync()).ShouldBe(2, "it overwrites nothing");
-    }
 }

@@ -1,0 +1,70 @@
+using System.Text.Json;
+using Coordination.Testing;
+using Coordination.Testing.Providers;
+
+namespace Coordination.Gateway.Tests.Supervision;
+
+/// <summary>Follows each project's README. Python's other packages come from the tests' own environment. Packages.Tests has the projects in C#.</summary>
+[Trait("tier", "ci")]
+[Trait("tier", "wide")]
+public sealed class The_project_that_init_writes : IDisposable
+{
+    private readonly Workspace workspace = new();
+
+    public void Dispose() => workspace.Dispose();
+
+    [Theory]
+    [InlineData("python")]
+    [InlineData("typescript")]
+    public async Task Passes_its_test_and_runs(string language)
+    {
+        var run = await FollowReadmeAsync(language, [], variables: "");
+
+        run.Output.GetProperty("paid").GetBoolean().ShouldBeTrue();
+        (await workspace.Start(Workspace.Tool, "init", language).ExitCodeAsync()).ShouldBe(2, "it overwrites nothing");
+    }
+
+    [Theory]
+    [InlineData("python", "openai-agents", true)]
+    [InlineData("python", "langgraph", false)]
+    [InlineData("typescript", "openai-agents", true)]
+    [InlineData("typescript", "ai-sdk", false)]
+    public async Task Passes_its_test_and_runs_the_agent_of_a_framework(string language, string framework, bool namesAgent)
+    {
+        await using var provider = ScriptedProvider.Start(_ => Reply.Text("Which order?"));
+
+        var run = await FollowReadmeAsync(
+            language,
+            ["--framework", framework],
+            $"export COORDINATION_MODEL_OPENAI_URL={provider.Endpoint} OPENAI_BASE_URL={provider.Endpoint} OPENAI_AGENTS_DISABLE_TRACING=1"
+        );
+
+        run.Output.GetProperty("text").GetString().ShouldBe("Which order?");
+        var shown = await workspace.RunAsync(Workspace.Tool, "runs", "show", run.Id, "--transcript", "--database", ".coordination/dev.db");
+        shown.ShouldMatch(namesAgent ? @"(?i)call 1 +clerk: " : "call 1 ");
+    }
+
+    /// <summary>Installs and tests the project, starts <c>dev</c> with the variables, and returns the run of the command that it prints.</summary>
+    private async Task<Workspace.ApiRun> FollowReadmeAsync(string language, string[] options, string variables)
+    {
+        var (pack, passed) =
+            language == "python"
+                ? ("python3 -m pip wheel --no-deps --no-build-isolation --wheel-dir packages", "1 passed")
+                : ("npm pack --ignore-scripts --pack-destination packages", "pass 1");
+        (workspace.Variables["PIP_NO_INDEX"], workspace.Variables["npm_config_prefer_offline"]) = ("1", "true");
+        workspace.Variables["npm_config_audit"] = "false";
+        await workspace.RunAsync("sh", "-c", $"mkdir packages && {pack} '{ManualBlock.Root}/sdks/{language}'");
+
+        var readme = await workspace.RunAsync([Workspace.Tool, "init", language, "--packages", "packages", .. options]);
+        var commands = string.Join(variables, readme.Split("```sh").Skip(1).Select(block => block.Split("```")[0]))
+            .Replace("-m venv", "-m venv --system-site-packages")
+            .Replace("dev --watch", $"dev --port {workspace.Port} --watch");
+        var terminal = workspace.Start("sh", "-ec", commands);
+
+        await terminal.LineAsync(passed);
+        var started = await workspace.RunAsync("sh", "-c", (await terminal.LineAsync("curl ")).Replace("curl", "curl -sS --noproxy '*'"));
+        var run = await workspace.SettledAsync(JsonElement.Parse(started).GetProperty("id").GetString()!);
+        run.Status.ShouldBe("completed", $"{run.Failure}");
+        return run;
+    }
+}
