@@ -67,6 +67,8 @@ export interface Agent<In = unknown, Out = unknown, Given = In> {
   readonly contract: Contract<In, Out, Given>
   /** For the SDK: the agent's entry in `hello`. */
   readonly announcement: JsonObject
+  /** For the SDK: whether `durable` has made it. */
+  readonly isAdapted?: boolean
   /** For the SDK: runs the code of one scope. */
   readonly run: (start: StartMessage) => Promise<unknown>
 }

@@ -5,8 +5,9 @@ import type { EffectClass } from './effects.ts'
 import { CoordinationError } from './errors.ts'
 import type { Plain } from './json.ts'
 import { modelOptions, type ModelOptions } from './models.ts'
-import { currentScope } from './scope.ts'
-import { toolCaller, type ToolCall, type ToolOptions } from './tools.ts'
+import { callDirectly, directKey, fetchDirectly, isOutside } from './outside.ts'
+import { currentScope, mistake } from './scope.ts'
+import { toolCaller, type ToolCall, type ToolOptions, type ToolReturn } from './tools.ts'
 
 /** Returns the context of the step whose agent or function is running. */
 export function currentContext(): Context {
@@ -16,19 +17,32 @@ export function currentContext(): Context {
   return context
 }
 
-/** Returns the options for a model's client, as `ctx.model` does. */
-export function model(backend: string): ModelOptions {
-  return modelOptions(undefined, backend)
+/** Returns the idempotency key of the tool or the effect whose function is running. Outside a worker, it is a fresh key. */
+export function currentKey(): string {
+  if (isOutside()) return directKey()
+  const { key } = currentScope()
+  if (!key)
+    throw mistake('currentKey() was called outside the function of an effect. List the tool in effects, not in reads or unrecorded.')
+  return key
 }
 
-/** Wraps a function as the `execute` of a framework's tool, as `ctx.tool` does. */
+/** Returns the options for a model's client, as `ctx.model` does. Outside a worker, the client calls the provider directly. */
+export function model(backend: string): ModelOptions {
+  const options = modelOptions(undefined, backend)
+  return { ...options, fetch: (input, init) => (isOutside() ? fetchDirectly(backend, input, init) : options.fetch(input, init)) }
+}
+
+/** Wraps a function as the `execute` of a framework's tool, as `ctx.tool` does. Outside a worker, the wrapper just calls it. */
 export function tool<Args extends object, T>(
   name: string,
   effectClass: EffectClass,
-  call: (args: Args, call: ToolCall) => T | PromiseLike<T>,
+  call: (args: Args, call: ToolCall) => ToolReturn<T>,
   options: ToolOptions<Args> = {},
 ): (args: Args, ...injected: unknown[]) => Promise<Plain<T> | string> {
   // Reports a wrong option when the module is loaded.
   toolCaller(name, effectClass, call, options, undefined)
-  return (args, ...injected) => currentContext().tool(name, effectClass, call, options)(args, ...injected)
+  return (args, ...injected) =>
+    isOutside()
+      ? (callDirectly(name, options, given => call(args, { ...given, injected })) as Promise<Plain<T> | string>)
+      : currentContext().tool(name, effectClass, call, options)(args, ...injected)
 }

@@ -18,7 +18,7 @@ import { currentFlow, currentScope, flows, mistake, type Scope } from './scope.t
 import type { ChildSettings, RunSettings } from './settings.ts'
 import { numberOf } from './thrown.ts'
 import { timeout } from './timeout.ts'
-import { toolCaller, type ToolCall, type ToolOptions } from './tools.ts'
+import { toolCaller, type ToolCall, type ToolOptions, type ToolReturn } from './tools.ts'
 import { record, restore } from './values.ts'
 
 /** A message that was sent to the run. */
@@ -204,12 +204,13 @@ export class Context {
    * result as JSON, or a text for the model: about a rejection, a repeated call, or a failure that the model can remedy.
    *
    * @param name The name that the model sees.
-   * @param effectClass Use `pure` for a lookup. Without the option `scope`, a step has one effect of any other tool.
+   * @param effectClass Use `pure` for a lookup. A keyed, probed or irreversible tool with parameters needs the option `scope`, `key` or `once`.
+   * @param call A generator runs to its end, and its last value is the result.
    */
   tool<Args extends object, T>(
     name: string,
     effectClass: EffectClass,
-    call: (args: Args, call: ToolCall) => T | PromiseLike<T>,
+    call: (args: Args, call: ToolCall) => ToolReturn<T>,
     options: ToolOptions<Args> = {},
   ): (args: Args, ...injected: unknown[]) => Promise<Plain<T> | string> {
     const request = toolCaller(name, effectClass, call, options, this.#start)
@@ -459,6 +460,6 @@ export class Context {
 
   #awaited<T>(method: string, request: (scope: Scope) => Promise<T>): Promise<T> {
     const scope = this.#scope
-    return Watched.of(method, scope.guards, request(scope))
+    return scope.timers.enclose(() => Watched.of(method, scope.guards, request(scope)))
   }
 }

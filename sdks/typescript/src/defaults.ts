@@ -15,10 +15,11 @@ const BEHAVIORS_OF_06 = [
   'failsAtUnhandledErrors',
 ] as const
 
-export const BEHAVIORS = [...BEHAVIORS_OF_06] as const
+export const BEHAVIORS = [...BEHAVIORS_OF_06, 'restoresToolContexts', 'tracesTimers'] as const
 
 export type Behavior = (typeof BEHAVIORS)[number]
 
+const OF_ADAPTERS = '0.7'
 const VARIABLE = 'Coordination__Defaults'
 
 /** Returns the option, or else the variable. Undefined leaves the choice to the gateway's setting. */
@@ -30,6 +31,17 @@ export function chooseDefaults(option: string | undefined): string | undefined {
   throw new TypeError(
     `${release === option ? 'defaults' : VARIABLE} is ${JSON.stringify(release)}: it must be the string ${expected}. ` +
       "The defaults of a later release need that release's SDK.",
+  )
+}
+
+/** Returns the defaults of a program. The agents of adapters, which `adapted` names, need 0.7. */
+export function defaultsFor(option: string | undefined, adapted: readonly string[], hasOthers: boolean): string | undefined {
+  const release = chooseDefaults(option)
+  if (adapted.length === 0 || KNOWN_DEFAULTS.indexOf(release!) >= KNOWN_DEFAULTS.indexOf(OF_ADAPTERS)) return release
+  if (release === undefined && !hasOthers) return OF_ADAPTERS
+  throw new TypeError(
+    `${adapted.join(', ')}: an agent that durable() has made needs the defaults ${OF_ADAPTERS}, ` +
+      `but the program ${release ? `has the defaults ${release}` : 'has other agents too, and names none'}. Pass { defaults: '${OF_ADAPTERS}' }.`,
   )
 }
 

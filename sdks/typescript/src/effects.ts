@@ -1,10 +1,13 @@
 // The types with which agents declare effects, and the requests for them.
 
+import { types } from 'node:util'
+import { Unrecordable } from './failures.ts'
 import type { JsonObject } from './json.ts'
-import { written } from './results.ts'
+import { isGenerator, lastValueOf, written } from './results.ts'
 import { mistake, type Pending, type RequestOptions } from './scope.ts'
 
 const CLASSES = ['pure', 'idempotent', 'keyed', 'probed', 'irreversible'] as const
+const NO_GENERATOR = 'Loop over it inside an async function, and return what the agent needs.'
 const OUTCOMES = ['happened', 'didNotHappen', 'unknown']
 
 /**
@@ -136,8 +139,15 @@ export function functionsOf(
   probe?: (call: EffectCall) => ProbeAnswer<unknown> | PromiseLike<ProbeAnswer<unknown>>,
 ): RequestOptions['functions'] {
   if (typeof call !== 'function') throw mistake('An effect or a read takes a function, not the result of a call. Write () => before it.')
+  if (types.isGeneratorFunction(call)) throw mistake(`The function of an effect or a read is a generator. ${NO_GENERATOR}`)
   return {
-    call: async ({ key }, signal) => written(await call({ key: key ?? '', signal })),
+    call: async ({ key }, signal) => {
+      const result = await call({ key: key ?? '', signal })
+      if (!isGenerator(result)) return written(result)
+      // Its body has not begun, and the call must not count as done before it is.
+      await lastValueOf(result)
+      throw new Unrecordable(`its result was not kept: it is a generator. ${NO_GENERATOR.slice(0, -1)}`)
+    },
     probe: async ({ key }, signal) => {
       const answer = await probe?.({ key: key ?? '', signal })
       if (!answer || !OUTCOMES.includes(answer.outcome)) throw new TypeError(`A probe must return an outcome: ${OUTCOMES.join(', ')}.`)

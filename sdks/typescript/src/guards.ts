@@ -4,19 +4,8 @@ import { PermanentFailure } from './errors.ts'
 import type { JsonObject } from './json.ts'
 import { logError } from './log.ts'
 
-/** A shorter timer fires before its step is suspended, or soon enough after that for the gateway to notice. */
-const LONG_TIMER_MS = 1000
-
 export const AWAIT_ALL =
   'Await every async function: write `await Promise.all(items.map(...))` instead of forEach. To leave one behind, pass it to Promise.race.'
-
-/** Node.js has no public way to read these members. Without them, no timer is reported. */
-export interface Timer {
-  hasRef(): boolean
-  _idleTimeout?: number
-  _repeat?: number | null
-  _destroyed?: boolean
-}
 
 /** What one scope's code has left open. */
 export class Guards {
@@ -27,14 +16,7 @@ export class Guards {
   /** For each member of a tool's scope: the fault, or null once a call has had that argument. */
   readonly #scopeFaults = new Map<string, string | null>()
   readonly #races = new Set<{ isDecided: boolean }>()
-  #timers: Timer[] = []
-  #wait: string | undefined
   #acts = false
-
-  timerStarted(timer: Timer): void {
-    const { _idleTimeout: ms = 0, _repeat: repeats } = timer
-    if (ms >= LONG_TIMER_MS && !repeats) this.#timers.push(timer)
-  }
 
   /** Whether a `Promise.race`, `any` or `all` has settled before one of its arms, which is still running. */
   get hasLosers(): boolean {
@@ -63,25 +45,17 @@ export class Guards {
     }
   }
 
-  requested(op: string, members: JsonObject): void {
-    if (['ask', 'sleep', 'child', 'vote'].includes(op) || (op === 'receive' && members.timeoutMs)) this.#wait = op
+  requested(op: string): void {
     if (['effect', 'tool', 'mcp', 'child', 'start', 'send'].includes(op)) this.#acts = true
   }
 
   /** Returns the reason for which the activation's requests must not be sent. */
-  endActivation(pending: Iterable<{ op: string }>, refusesRejections: boolean): string | undefined {
+  endActivation(refusesRejections: boolean): string | undefined {
     const rejections = this.#acts && refusesRejections ? [...this.unhandled.values()] : []
     const skipped = this.#acts && [...this.unawaited.values()].find(name => name === 'ask' || name === 'sleep' || name === 'vote')
-    const timed = this.#timers.some(isRunning) && this.#wait
-    this.#timers = []
-    this.#wait = undefined
     this.#acts = false
     if (rejections.length > 0) return `The agent was about to act after an unhandled rejection: ${String(rejections[0])} ${AWAIT_ALL}`
     if (skipped) return `${notAwaited(skipped)} To act meanwhile, pass both to Promise.all.`
-    // A model's client has a timer of its own for each call.
-    if (timed && ![...pending].some(({ op }) => op === 'model')) {
-      return `ctx.${timed} can suspend the step, which loses the real timer beside it. Use ctx.timeout or ctx.sleep.`
-    }
     return undefined
   }
 
@@ -126,11 +100,6 @@ export class Watched<T> extends Promise<T> {
   [Symbol.toPrimitive](): never {
     throw new TypeError(notAwaited(this.#guards?.unawaited.get(this) ?? 'METHOD'))
   }
-}
-
-function isRunning(timer: Timer): boolean {
-  const { _destroyed: hasEnded } = timer
-  return !hasEnded && timer.hasRef()
 }
 
 function notAwaited(name: string): string {

@@ -1,9 +1,11 @@
 // Notifies a scope's guards of the timers, the races and the unhandled errors of its code.
 
 import { createHook } from 'node:async_hooks'
-import type { Guards, Timer } from './guards.ts'
+import { promiseHooks } from 'node:v8'
+import type { Guards } from './guards.ts'
 import { installObservers } from './observers.ts'
 import { activeScope, ownFlow } from './scope.ts'
+import type { Timer } from './timers.ts'
 
 let installed = false
 
@@ -12,9 +14,10 @@ export function installHooks(): void {
   installed = true
   createHook({
     init(_id, type, _trigger, resource) {
-      if (type === 'Timeout') activeScope()?.guards.timerStarted(resource as Timer)
+      if (type === 'Timeout') activeScope()?.timers.started(resource as Timer)
     },
   }).enable()
+  promiseHooks.onInit((promise, parent) => activeScope()?.timers.promised(promise, parent))
   divertErrors()
   watchRaces()
   installObservers()
@@ -26,8 +29,11 @@ function watchRaces(): void {
     const original = Promise[method] as (this: unknown, values: Iterable<unknown>) => Promise<unknown>
     function watched(this: unknown, values: Iterable<unknown>): Promise<unknown> {
       const scope = activeScope()
-      if (!scope?.isStep || this !== Promise || !values?.[Symbol.iterator]) return original.call(this, values)
-      const arms = Array.from(values, value => Promise.resolve(value))
+      if (!scope || this !== Promise || !values?.[Symbol.iterator]) return original.call(this, values)
+      const given = [...values]
+      if (method !== 'all') scope.timers.raced(given)
+      const arms = given.map(value => Promise.resolve(value))
+      if (!scope.isStep) return original.call(this, arms)
       scope.guards.raceStarted(method, arms)
       // The caller can go on beside an arm that reads a checkpoint.
       if (method !== 'all') ownFlow()

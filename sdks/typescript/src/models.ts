@@ -4,10 +4,10 @@ import { AsyncResource } from 'node:async_hooks'
 import { InvalidRequest, Suspended } from './errors.ts'
 import { Aborted } from './failures.ts'
 import type { JsonObject } from './json.ts'
-import { idHeaders, responseFor } from './model-errors.ts'
+import { idHeaders, providerRecords, responseFor } from './model-errors.ts'
 import type { StartMessage } from './protocol.ts'
 import { activeScope, currentScope, type Pending, type Scope } from './scope.ts'
-import { knownTo } from './tools.ts'
+import { toolsKnownTo } from './tools.ts'
 
 /** The options of `new OpenAI`, `new Anthropic`, and the AI SDK's `createOpenAI` and `createAnthropic`. */
 export interface ModelOptions {
@@ -40,25 +40,44 @@ export function modelOptions(start: StartMessage | undefined, backend: string): 
     baseURL: 'http://gateway.invalid',
     maxRetries: 0,
     timeout: NEVER_MS,
-    async fetch(input, init = {}) {
-      try {
-        init.signal?.throwIfAborted()
-        const request = requestOf(input, init)
-        const scope = currentScope(start)
-        const tools = { wrappedTools: knownTo(scope.start, 'wrapped'), guardedTools: knownTo(scope.start, 'guarded') }
-        const call = new Call(scope, { backend, ...request, ...tools }, init.signal)
-        const isStreamed = (JSON.parse(request.body) as JsonObject).stream
-        return await (isStreamed ? call.streamed('x-stainless-lang' in request.headers) : call.whole())
-      } catch (error) {
-        if (init.signal?.aborted) throw error
-        return responseFor(error, new Headers(init.headers), activeScope()?.signal)
-      }
-    },
+    fetch: (input, init = {}) => fetchThroughGateway(start, () => ({ backend, ...requestOf(input, init) }), init),
   }
 }
 
+/**
+ * Makes a client's request as a journaled call, and answers as the provider has.
+ * @param onRefusal Learns of a failure that the client could not have met without the gateway.
+ */
+export async function fetchThroughGateway(
+  start: StartMessage | undefined,
+  describe: () => ReturnType<typeof requestOf> & { backend?: string; address?: string },
+  init: RequestInit,
+  onRefusal?: (error: unknown) => Promise<void>,
+): Promise<Response> {
+  try {
+    init.signal?.throwIfAborted()
+    const request = describe()
+    const scope = currentScope(start)
+    const call = new Call(scope, { ...request, ...toolsKnownTo(scope.start) }, init.signal)
+    const isStreamed = (JSON.parse(request.body) as JsonObject).stream
+    return await (isStreamed ? call.streamed('x-stainless-lang' in request.headers) : call.whole())
+  } catch (error) {
+    if (init.signal?.aborted) throw error
+    if (onRefusal && !providerRecords.has(error as object)) await onRefusal(error)
+    return responseFor(error, new Headers(init.headers), activeScope()?.signal)
+  }
+}
+
+/** Splits a URL's path into the base that a client takes, and the part that names a model's API. */
+export function splitPath(path: string): { base: string; api: string } | undefined {
+  const api = Object.keys(FORMATS)
+    .filter(ending => path.endsWith(ending))
+    .reduce((longest, ending) => (ending.length > longest.length ? ending : longest), '')
+  return api ? { base: path.slice(0, -api.length), api } : undefined
+}
+
 /** Reports the whole request. The gateway decides which options may reach the provider. */
-function requestOf(input: string | URL | Request, { method = 'GET', body, headers }: RequestInit) {
+export function requestOf(input: string | URL | Request, { method = 'GET', body, headers }: RequestInit) {
   const { host, pathname, search } = new URL(input instanceof Request ? input.url : input)
   const format = FORMATS[pathname.replace(DEPLOYMENT, '')]
   if (format === undefined || method.toUpperCase() !== 'POST' || typeof body !== 'string') {

@@ -1,5 +1,6 @@
 // The way of a function's result from its call to the agent.
 
+import { types } from 'node:util'
 import { Unrecordable } from './failures.ts'
 import { encode, JsonError } from './json.ts'
 import { parse, SchemaError, type Schema } from './schema.ts'
@@ -17,6 +18,17 @@ export function written(result: unknown): unknown {
     const cause = error instanceof JsonError ? error.message.replace(/\.$/, '') : `writing it has thrown ${(error as Error).name}`
     throw new Unrecordable(`its result was not kept: ${cause}`)
   }
+}
+
+export function isGenerator(value: unknown): value is AsyncIterable<unknown> | Iterable<unknown> {
+  return types.isGeneratorObject(value)
+}
+
+/** Runs a generator to its end. As in the AI SDK, the result is the last value that it has yielded. */
+export async function lastValueOf(values: AsyncIterable<unknown> | Iterable<unknown>): Promise<unknown> {
+  let last: unknown
+  for await (const value of values) last = value
+  return last
 }
 
 export function read(scope: Scope, recorded: unknown): unknown {

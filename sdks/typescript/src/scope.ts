@@ -11,6 +11,7 @@ import { Hazards } from './hazards.ts'
 import { encode, INEXACT, type JsonObject } from './json.ts'
 import { logError } from './log.ts'
 import type { CallMessage, DeliverMessage, StartMessage } from './protocol.ts'
+import { Timers } from './timers.ts'
 import { UnrecordedWork } from './unrecorded.ts'
 
 // A test may replace the timers later.
@@ -20,6 +21,15 @@ const MAX_REQUEST_BYTES = 48 * 1024 * 1024
 const MAX_REFUSALS = 100
 /** How long a function may go on after one of its callbacks has thrown. It may be waiting for that very callback. */
 const CALLBACK_GRACE_MS = 5000
+
+class TooLarge extends RangeError {
+  readonly bytes: number
+
+  constructor(bytes: number) {
+    super(`A request has ${bytes} bytes of JSON. The limit is ${MAX_REQUEST_BYTES}.`)
+    this.bytes = bytes
+  }
+}
 
 /** Where the running code is. */
 export interface Flow {
@@ -45,6 +55,9 @@ export interface RequestOptions {
 }
 
 export const flows = new AsyncLocalStorage<Flow>()
+
+/** The framework's agent that is running. An adapter changes the name at a handoff. */
+export const speakers = new AsyncLocalStorage<{ name: string }>()
 
 export function activeScope(): Scope | undefined {
   return flows.getStore()?.scope
@@ -128,10 +141,15 @@ export class Scope {
   readonly start: StartMessage | undefined
   readonly pending = new Map<number, Pending>()
   readonly guards = new Guards()
+  readonly timers = new Timers()
   readonly unrecorded = new UnrecordedWork()
   /** The method of each HTTP request that a call's function has sent, and OTHER for each other connection. */
   readonly sent = new Map<object, string>()
   readonly hazards = new Hazards()
+  /** What a tool's function reports with its end, and gets back with its result. */
+  readonly notes: JsonObject = {}
+  /** The idempotency key of a call. */
+  key: string | undefined
   isReplaying: boolean
   isSuspended = false
   readonly #controller = new AbortController()
@@ -183,8 +201,9 @@ export class Scope {
   notify(op: string, members: JsonObject = {}): number {
     if (!members.error) this.unrecorded.checkIds(op, () => encode(members))
     for (const problem of this.unrecorded.unreported.splice(0)) this.#append('unrecorded', { problem })
-    const { changed } = this.unrecorded
-    return this.#append(op, op === 'return' ? { ...members, ...this.hazards.facts, changed: changed || undefined } : members)
+    if (op !== 'return') return this.#append(op, members)
+    const notes = Object.keys(this.notes).length > 0 ? this.notes : undefined
+    return this.#append(op, { ...members, ...this.hazards.facts, changed: this.unrecorded.changed, notes })
   }
 
   /** Ends the scope with this error, whatever its code does next. */
@@ -197,16 +216,17 @@ export class Scope {
   /** Ends the scope with an error that one of its timers or callbacks has thrown, instead of ending the process. */
   failInCallback(error: unknown): void {
     const hasEnded = this.#silent || this.#hasReturned || this.#outcome !== undefined
-    if (this.isStep && !hasEnded) return this.#endWith(error)
+    if (this.isStep && !hasEnded) return this.endWith(error)
     logError(`A callback of run ${this.start?.runId} has thrown.`, error)
     if (hasEnded || this.#callbackError) return
     // A function may be acting, so no error of its callback is a certain failure, and its own result still counts.
     this.#callbackError = new Error(`A callback has thrown ${String(error)}`)
     this.abort('A callback of the function has thrown.')
-    setTimeout(() => this.#endWith(this.#callbackError), CALLBACK_GRACE_MS).unref()
+    setTimeout(() => this.endWith(this.#callbackError), CALLBACK_GRACE_MS).unref()
   }
 
-  #endWith(error: unknown): void {
+  /** Ends the scope with this error after the running activation, although its code is still waiting. */
+  endWith(error: unknown): void {
     this.#outcome ??= { error }
     this.#flushSoon()
   }
@@ -216,10 +236,10 @@ export class Scope {
     // Encoding now throws in the caller, and keeps later changes of the arguments out of the request.
     const line = encode({ op, ...members, id: this.#lastId + 1, after: flow?.scope === this ? flow.after : 0 })
     const bytes = Buffer.byteLength(line)
-    if (bytes > MAX_REQUEST_BYTES) throw new RangeError(`A request has ${bytes} bytes of JSON. The limit is ${MAX_REQUEST_BYTES}.`)
+    if (bytes > MAX_REQUEST_BYTES) throw new TooLarge(bytes)
     if (!this.#silent) {
       this.#batch.push(line)
-      this.guards.requested(op, members)
+      this.guards.requested(op)
       this.#flushSoon()
     }
     return ++this.#lastId
@@ -243,7 +263,8 @@ export class Scope {
     const signals = options.signal ? [flow.signal, options.signal] : [flow.signal]
     const aborted = signals.find(signal => signal.aborted)
     if (aborted) return this.#refuse(op, aborted)
-    const pending = new Pending<T>(this, this.notify(op, members), op, options, signals)
+    const pending = new Pending<T>(this, this.notify(op, { ...members, agent: speakers.getStore()?.name }), op, options, signals)
+    this.timers.requested(op, members)
     this.pending.set(pending.id, pending)
     const read = op === 'kept' ? { request: pending, before: flow.after } : undefined
     if (!options.immediate) flows.enterWith({ ...flow, after: pending.id, read })
@@ -305,7 +326,8 @@ export class Scope {
   }
 
   #flush(): void {
-    const fault = this.guards.endActivation(this.pending.values(), this.isStep && this.has('failsAtUnhandledErrors'))
+    const fault =
+      this.guards.endActivation(this.isStep && this.has('failsAtUnhandledErrors')) ?? this.timers.endActivation(this.has('tracesTimers'))
     if (fault) {
       this.#batch = []
       this.#outcome = { error: mistake(fault, this) }
@@ -328,8 +350,11 @@ export class Scope {
     } catch (error) {
       // The AI SDK's error for a failed stream lacks its cause.
       if (error instanceof Error && error.name === 'AI_NoOutputGeneratedError') error.cause ??= this.#modelFailure
-      if (error instanceof Unrecordable && !this.isStep) this.notify('return', { value: null, unrecordable: error.message })
-      else this.fail(error)
+      const isTooLarge = error instanceof TooLarge && 'value' in outcome
+      if (this.isStep || !(isTooLarge || error instanceof Unrecordable)) return this.fail(error)
+      const limit =
+        isTooLarge && `its result was not kept: it has about ${error.bytes} bytes of JSON, and the limit is ${MAX_REQUEST_BYTES}`
+      this.notify('return', { value: null, unrecordable: limit || error.message })
     }
   }
 }

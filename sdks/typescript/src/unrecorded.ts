@@ -28,12 +28,6 @@ export class UnrecordedWork {
     this.#known.add(problem)
   }
 
-  changedContext(tool: string): void {
-    this.changed =
-      `The tool '${tool}' has changed its framework's context, and a replay does not call its function. ` +
-      'Return the value, and assign it outside the wrapped function. If that is harmless, wrap the tool in ctx.unrecorded(() => ...).'
-  }
-
   drew(id: string): void {
     if (this.#ids.push(id) > MAX_IDS) this.#ids.shift()
   }
@@ -46,34 +40,4 @@ export class UnrecordedWork {
       this.note(`A random id of the agent's own code is in ${PLACES[op]}, and a replay draws another. Use ctx.uuid.`)
     }
   }
-}
-
-/** Returns a function that says whether the user's context in a framework's arguments has changed since now. */
-export function watchContexts(injected: readonly unknown[]): () => boolean {
-  type Holder = { context?: unknown; experimental_context?: unknown } | null | undefined
-  const contents = () => contentsOf((injected as Holder[]).flatMap(argument => [argument?.context, argument?.experimental_context]))
-  const before = contents()
-  return () => {
-    const after = contents()
-    return after.length !== before.length || after.some((value, index) => !Object.is(value, before[index]))
-  }
-}
-
-/** Lists the data below some objects. An instance of a class below them, such as a client, counts only by its identity. */
-function contentsOf(roots: unknown[]): unknown[] {
-  const [found, seen] = [[...roots], new Set<object>()]
-  for (const [index, value] of found.entries()) {
-    if (typeof value !== 'object' || value === null || seen.has(value)) continue
-    seen.add(value)
-    const isData = index < roots.length || Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype
-    const entries = value instanceof Map || value instanceof Set ? [...value.entries()] : isData ? ownValues(value) : []
-    found.push(entries.length)
-    for (const [key, member] of entries) found.push(key, member)
-  }
-  return found
-}
-
-/** A getter may return a new object each time, so it is not called. */
-function ownValues(value: object): [string, unknown][] {
-  return Object.entries(Object.getOwnPropertyDescriptors(value)).map(([key, member]) => [key, member.value])
 }

@@ -5,13 +5,14 @@ import { connect, type Socket } from 'node:net'
 import timers from 'node:timers'
 import type { AnyAgent } from './agents.ts'
 import { HOW_TO_GET_THE_COMMAND } from './command.ts'
-import { chooseDefaults, KNOWN_DEFAULTS, ORIGINAL_DEFAULTS } from './defaults.ts'
+import { defaultsFor, KNOWN_DEFAULTS, ORIGINAL_DEFAULTS } from './defaults.ts'
 import { requireKnown } from './effects.ts'
 import { GatewayError } from './errors.ts'
 import { NotStarted } from './failures.ts'
 import { installHooks } from './hooks.ts'
 import { decode, encode, type JsonObject } from './json.ts'
 import { knownSockets } from './observers.ts'
+import { markWorker } from './outside.ts'
 import { PROTOCOL, type CallMessage, type GatewayMessage, type Greeting, type StartMessage } from './protocol.ts'
 import { Scope } from './scope.ts'
 import { VERSION } from './version.ts'
@@ -69,13 +70,15 @@ export class Worker {
       requireKnown('A backend', backend, ['name', 'maxConcurrency', 'callsPerMinute', 'tokensPerMinute'])
     }
     this.#options = options
-    this.#defaults = chooseDefaults(options.defaults)
+    const adapted = agents.flatMap(one => ('isAdapted' in one && one.isAdapted ? [one.contract.name] : []))
+    this.#defaults = defaultsFor(options.defaults, adapted, adapted.length < agents.length)
   }
 
   /** Announces the agents, and waits until the gateway has accepted them. */
   async connect(address: string, token: string): Promise<void> {
     installHooks()
     const socket = (this.#socket = await open(address))
+    markWorker(this, true)
     knownSockets.add(socket)
     readLines(socket, line => this.#receive(decode(line) as GatewayMessage))
     socket.on('error', () => {})
@@ -115,6 +118,7 @@ export class Worker {
 
   close(): void {
     this.#isServing = false
+    markWorker(this, false)
     this.#socket?.destroy()
     this.#greeting.resolve({ type: 'refused' })
     this.#ended.resolve(false)
@@ -180,6 +184,7 @@ export class Worker {
     const pending = parent?.pending.get(message.request)
     const call = pending?.options.functions?.[message.function]
     const scope = this.#newScope(message.scope, parent?.start)
+    scope.key = message.key
     const run = () =>
       scope.run(() => {
         // A program that was frozen may have lost its claim, and another worker may have made the call.

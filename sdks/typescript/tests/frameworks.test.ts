@@ -83,19 +83,21 @@ test('a handoff needs no declaration', async () => {
 })
 
 test.each([
-  ['0.7', ['tea'], "'add' has changed its framework's context"],
-  ['0.7', [], 'Added.'],
+  ['0.7', ['tea'], 'Added. [tea]'],
+  ['0.7', [() => 'tea'], "'add' has changed its framework's context"],
+  ['0.7', [], 'Added. []'],
   ['0.6', ['tea'], 'Added.'],
-] as const)('a tool that changes the context of its run stops the step: %s, %j', async (defaults, items, expected) => {
+] as const)("a tool's change of the context of its run is restored, or stops the step: %s, %j", async (defaults, items, expected) => {
   const served = agent('shop.v1', {}, async (_, ctx) => {
     const execute = ctx.tool('add', 'pure', (_args: object, { injected }) =>
-      (injected[0] as RunContext<{ cart: string[] }>).context.cart.push(...items),
+      (injected[0] as RunContext<{ cart: unknown[] }>).context.cart.push(...items),
     )
     const tools = [agentsTool({ name: 'add', description: 'Adds.', parameters: z.object({}), execute })]
     const shop = new Agent({ name: 'shop', model: new OpenAIChatCompletionsModel(new OpenAI(ctx.model('local')), 'm'), tools })
-    const { finalOutput } = await runner.run(shop, 'Hi.', { context: { cart: [] } })
+    const context = { cart: [] }
+    const { finalOutput } = await runner.run(shop, 'Hi.', { context })
     await ctx.sleep(3_600_000)
-    return finalOutput
+    return defaults === '0.7' ? `${finalOutput} [${context.cart}]` : finalOutput
   })
   await using host = await TestHost.start([served], { defaults, models: { local: [{ tool: 'add', arguments: {} }, 'Added.'] } })
 

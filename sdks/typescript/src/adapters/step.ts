@@ -1,0 +1,102 @@
+// One execution of an adapter's step, as the framework's tools and clients reach it.
+
+import { AsyncLocalStorage } from 'node:async_hooks'
+import type { Context } from '../context.ts'
+import { argumentsOf } from '../effects.ts'
+import { fromWire } from '../failures.ts'
+import { currentFlow, currentScope } from '../scope.ts'
+import { namesIn, toolRequester } from '../tools.ts'
+import { record, restore } from '../values.ts'
+import type { Declarations, DurableOptions } from './options.ts'
+
+/** The function of a framework's tool. `answer` names what the framework gets instead of an error that the function then throws. */
+export type ToolFunction = (call: { signal: AbortSignal; answer(output: unknown): void }) => unknown
+
+export const steps = new AsyncLocalStorage<AdaptedStep>()
+
+export class AdaptedStep {
+  readonly ctx: Context
+  readonly options: DurableOptions
+  /** The objects in the framework's context that belong to the whole application. */
+  readonly shared = new Set<unknown>()
+  readonly #start = currentScope().start
+  readonly #declarations: Declarations
+  #separator = ''
+  #hasPublished = false
+
+  constructor(ctx: Context, options: DurableOptions, declarations: Declarations) {
+    this.ctx = ctx
+    this.options = options
+    this.#declarations = declarations
+    for (const name of declarations.keys()) this.#requester(name)
+    this.allow(options.unrecorded ?? [])
+  }
+
+  /** Lets a model be offered these names, although their calls are not recorded. */
+  allow(names: Iterable<string>): void {
+    for (const name of names) namesIn(this.#start).wrapped.add(name)
+  }
+
+  isRecorded(tool: string): boolean {
+    return this.#declarations.has(tool)
+  }
+
+  /** Makes a model's call of a recorded tool. It returns or throws what the framework would have got from the function. */
+  async call(
+    { name, timeoutMs }: { name: string; timeoutMs?: number | undefined },
+    args: unknown,
+    context: unknown,
+    code: ToolFunction,
+  ): Promise<unknown> {
+    const contexts = { roots: [context], shared: this.shared, isDeclared: this.options.context !== undefined }
+    const request = this.#requester(name, timeoutMs)
+    const { value, text, error, notes } = await request(
+      currentScope(this.#start),
+      argumentsOf(args) ?? {},
+      contexts,
+      async ({ signal }) => {
+        const { notes } = currentScope()
+        const answer = (output: unknown) => void (notes.output = record([output]))
+        const result = await code({ signal, answer })
+        // A recorded result cannot be undefined, which a framework writes differently from null.
+        if (result === undefined) answer(result)
+        return result
+      },
+    ).catch(endScope)
+    if (notes?.output) return (restore(notes.output) as unknown[])[0]
+    if (error) throw fromWire(error)
+    return text ?? value
+  }
+
+  /** Asks a person about a call for which the framework has interrupted its run. */
+  approve(name: string, args: unknown, callId: string | undefined): Promise<boolean> {
+    return currentScope(this.#start).request('approve', { name, args: argumentsOf(args) ?? {}, callId })
+  }
+
+  /** Publishes a part of the model's text. */
+  publish(text: string): void {
+    if (!text) return
+    this.ctx.publish(this.#separator + text)
+    this.#separator = ''
+    this.#hasPublished = true
+  }
+
+  /** Sets the next text apart from what has been published. */
+  endParagraph(): void {
+    if (this.#hasPublished) this.#separator = '\n\n'
+  }
+
+  /** Also lists the tool for the step's model calls. */
+  #requester(name: string, timeoutMs?: number) {
+    const { effectClass, terms, isAlwaysAsked } = this.#declarations.get(name)!
+    return toolRequester<any>(name, effectClass, { timeoutMs, ...terms }, this.#start, isAlwaysAsked)
+  }
+}
+
+/** Ends the step, or the enclosing function, with an error. The framework never learns of it, because it would go on. */
+export function endScope(error: unknown): Promise<never> {
+  const { scope, signal } = currentFlow()
+  if (signal.aborted) return Promise.reject(error)
+  scope.endWith(error)
+  return new Promise(() => {})
+}
