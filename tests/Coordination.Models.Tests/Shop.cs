@@ -26,8 +26,8 @@ internal sealed class Shop
 
     public AIFunction RefundTool(AgentContext context) => context.Tool(AIFunctionFactory.Create(Pay, "refund"), Refund);
 
-    public static AIFunction Tool(AgentContext context, string name, EffectClass effectClass, Delegate code) =>
-        context.Tool(AIFunctionFactory.Create(code, name), new EffectTool(name, effectClass));
+    public static AIFunction Tool(AgentContext context, string name, EffectClass effectClass, Delegate code, params string[] scope) =>
+        context.Tool(AIFunctionFactory.Create(code, name), new EffectTool(name, effectClass) { Scope = scope });
 
     /// <summary>Function invocation with its defaults, which catch every exception of a tool.</summary>
     public static async Task<string> TalkAsync(

@@ -23,6 +23,16 @@ public sealed class When_a_program_swallows_a_failed_model_call(ModelHosts hosts
         acted.Run.Missing.ShouldBeEmpty();
     }
 
+    [Fact]
+    public async Task So_does_a_run_whose_framework_has_ended_its_stream_in_silence()
+    {
+        var host = await hosts.OfAsync("typescript");
+
+        var outcome = await host.RunAsync(Plan.Named("call").Step("call", "reader", new ClientCall("chat")), Refusal);
+
+        outcome.Run.Missing.ShouldHaveSingleItem(outcome.Run.Detail).ShouldMatch("^call: a model's answer: .*400");
+    }
+
     [Theory, InlineData("0.7", false, 1), InlineData("0.7", true, 1), InlineData("0.6", false, 0)]
     public async Task The_calls_before_it_are_no_fallback_and_the_run_is_marked(string defaults, bool suspends, int missing)
     {

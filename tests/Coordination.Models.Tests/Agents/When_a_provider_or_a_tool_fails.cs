@@ -102,7 +102,7 @@ public sealed class When_a_provider_or_a_tool_fails
         var text = await Shop.TalkAsync(
             context,
             provider.Client(WireFormat.OpenAIChat),
-            [Shop.Tool(context, "mail", EffectClass.Irreversible, shop.Pay)]
+            [context.Tool(AIFunctionFactory.Create(shop.Pay, "mail"), new EffectTool("mail") { Once = true })]
         );
 
         text.ShouldContain(told);

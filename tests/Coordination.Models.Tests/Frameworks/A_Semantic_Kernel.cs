@@ -55,7 +55,7 @@ public sealed class A_Semantic_Kernel(Installation installation) : IClassFixture
             TalkAsync(
                 context,
                 provider.Chat(Sdk.OpenAIChat),
-                [Shop.Tool(context, "refund", EffectClass.Keyed, string (int cents) => throw new PermanentFailure("Too much."))]
+                [Shop.Tool(context, "refund", EffectClass.Keyed, string (int cents) => throw new PermanentFailure("Too much."), "cents")]
             )
         );
 

@@ -62,7 +62,7 @@ public sealed class An_answer_that_cannot_be_sent_or_stored
 
         for (var attempt = 0; attempt < 2; attempt++, context = await context.NextAttemptAsync())
         {
-            var note = Shop.Tool(context, "note", EffectClass.Keyed, (string text) => notes.Add(text));
+            var note = Shop.Tool(context, "note", EffectClass.Keyed, (string text) => notes.Add(text), "text");
             var answer = await context.ToolLoop(provider.Chat(sdk)).AskAsync(isStreamed, new() { Tools = [note] });
             answer.Text.ShouldBe("K\uFFFDf2 \uFFFD 😀 \\u0000");
         }

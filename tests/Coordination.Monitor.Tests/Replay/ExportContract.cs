@@ -27,7 +27,10 @@ public abstract class ExportContract(Recorder recorder)
             {
                 var find = context.ReadTool(() => new { stock = Interlocked.Increment(ref calls) }, "find");
                 var pay = AIFunctionFactory.Create((int cents) => $"paid {cents}, receipt {Interlocked.Increment(ref calls)}", "pay");
-                var options = new ChatOptions { Tools = [find, context.Tool(pay, new EffectTool("pay", EffectClass.Irreversible))] };
+                var options = new ChatOptions
+                {
+                    Tools = [find, context.Tool(pay, new EffectTool("pay", EffectClass.Irreversible) { Once = true })],
+                };
                 var prompt = $"At {context.Now():O}, case {context.NewId()}, luck {context.NextRandom()}: {order.Text}";
                 return (await context.ToolLoop(model).GetResponseAsync(prompt, options, Cancel)).Text;
             };

@@ -71,7 +71,7 @@ public sealed class A_resumed_step
                     [
                         context.Tool(
                             AIFunctionFactory.Create((int cents) => total += cents, "add"),
-                            new EffectTool("add", EffectClass.Keyed)
+                            new EffectTool("add", EffectClass.Keyed) { Scope = ["cents"] }
                         ),
                         context.UnrecordedTool(() => context.AskPersonAsync<bool>("approve", new("Buy?"), token), "confirm"),
                     ];

@@ -205,7 +205,10 @@ public sealed class The_hard_cases_of_effects
                 AIFunctionFactory.Create((int order) => Task.FromException<int>(new PermanentFailure("not found")), "find"),
                 new EffectTool("find", EffectClass.Pure)
             );
-            var refund = context.Tool(AIFunctionFactory.Create((int order) => "ok", "refund"), new EffectTool("refund", EffectClass.Keyed));
+            var refund = context.Tool(
+                AIFunctionFactory.Create((int order) => "ok", "refund"),
+                new EffectTool("refund", EffectClass.Keyed) { Scope = ["order"] }
+            );
             using var client = context
                 .Model(model)
                 .AsBuilder()
@@ -265,7 +268,7 @@ public sealed class The_hard_cases_of_effects
         var context = new TestAgentContext();
         var tool = context.Tool(
             AIFunctionFactory.Create((int order) => Task.FromException<int>(new IOException("cut")), "mail"),
-            new EffectTool("mail")
+            new EffectTool("mail") { Scope = ["order"] }
         );
         using var client = context.Model(model).AsBuilder().UseFunctionInvocation().Build();
         // Function invocation catches the question, and the model is not asked again.

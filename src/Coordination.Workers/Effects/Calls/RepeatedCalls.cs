@@ -27,9 +27,10 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
             return request with { Key = session.Repeats(first.Tool) ? KeyOf(first, Count(first)) : first.Key };
         }
 
+        var twin = ofAnswers.GetValueOrDefault((call.Messages, call.Iteration, first.Key));
         if (
             !isApprovedAgain
-            && ofAnswers.GetValueOrDefault((call.Messages, call.Iteration, first.Key)) is { } twin
+            && twin is not null
             && twin.Value == first.ArgsHash
             && !(session.Defaults.RepeatsToolCalls && history.LastAct?.Number > history.Find(twin.Key!)?.Number)
         )
@@ -45,7 +46,8 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
             {
                 EffectClass.Pure => FailuresInARow(first, made) < MaxFailures,
                 _ when WasRefused(first, last) => FailuresInARow(first, made) < MaxFailures,
-                EffectClass.Idempotent => last.Value == first.ArgsHash && (isApprovedAgain || isUndeclared || history.LastAct != last),
+                EffectClass.Idempotent => last.Value == first.ArgsHash
+                    && (isApprovedAgain || (isUndeclared && twin is null) || history.LastAct != last),
                 _ => isApprovedAgain,
             };
         return Seen(request with { Key = KeyOf(first, isNew ? made : made - 1), IsSuppressed = !isNew }, first, call);

@@ -97,7 +97,7 @@ internal sealed class RentalAgent(WarehouseClient warehouse) : IAgent<Rental, Re
 
         var discount = context.Tool(
             AIFunctionFactory.Create((int cents) => warehouse.CallAsync(input.Name, "discount", text: $"{cents}"), "discount"),
-            new EffectTool("discount", EffectClass.Keyed) { Requires = Covered }
+            new EffectTool("discount", EffectClass.Keyed) { Requires = Covered, Once = true }
         );
         using var loop = context.ToolLoop(warehouse);
         var options = new ChatOptions { ModelId = PlanningModel.Name, Tools = [discount] };

@@ -145,4 +145,12 @@ const leaver = agent('leaver.v1', { input: Call }, async (call, ctx) => {
   return 'left'
 })
 
-await serve([caller, leaver], { defaults: process.argv[2] })
+/** Has no catch, because the AI SDK's stream of text ends in silence at an error. */
+const reader = agent('reader.v1', { input: Call }, async (call, ctx) => {
+  const model = createOpenAI(optionsOf(call, ctx)).chat(call.model)
+  let text = ''
+  for await (const part of streamText({ model, messages, onError() {} }).textStream) text += part
+  return text
+})
+
+await serve([caller, leaver, reader, agent('turn.v1', { input: Call }, outcomeOf)], { defaults: process.argv[2] })
