@@ -26,12 +26,16 @@ public sealed class The_project_that_init_writes : IDisposable
 
     [Theory]
     [InlineData("python", "openai-agents", true)]
-    [InlineData("python", "langgraph", false)]
+    [InlineData("python", "langgraph", true)]
     [InlineData("typescript", "openai-agents", true)]
     [InlineData("typescript", "ai-sdk", false)]
     public async Task Passes_its_test_and_runs_the_agent_of_a_framework(string language, string framework, bool namesAgent)
     {
         await using var provider = ScriptedProvider.Start(_ => Reply.Text("Which order?"));
+        // The environment lacks extras that a framework's dependencies declare and do not use here.
+        workspace.Variables["PIP_NO_DEPS"] = "1";
+        if (framework == "langgraph")
+            workspace.Variables["PATH"] = $"{Path.GetDirectoryName(Sdk.Frameworks["python langgraph"][^3])}:{workspace.Variables["PATH"]}";
 
         var run = await FollowReadmeAsync(
             language,

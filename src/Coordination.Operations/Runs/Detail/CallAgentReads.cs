@@ -13,15 +13,14 @@ internal sealed class CallAgentReads(Reads reads)
     public async Task<IReadOnlyDictionary<string, string>> ByKeyAsync(RunFile file, string? step, CancellationToken cancellationToken)
     {
         var ofStep = Sql.If(step is not null, $" AND j.step_id = {step}");
+        var isHistory = JournalKind.InSql.IsDecision(JournalKind.HistoryTool);
         var hasName = reads.Dialect.ContainsBytes($"b.result", "\"agent\":"u8.ToArray());
         var histories = await reads.QueryAsync(
             $"""
             SELECT result FROM (SELECT j.seq, b.result, sum(length(b.result)) OVER (ORDER BY j.seq) AS bytes
               FROM coordination.coord_v1_journal j JOIN coordination.monitor_journal_body b ON b.run_id = j.run_id AND b.seq = j.seq
               WHERE j.run_id = {file.Run.RunId}{ofStep}
-                AND (kind = {JournalKind.InSql.IntentKind} OR {JournalKind.InSql.IsDecision(
-                JournalKind.HistoryTool
-            )}) AND {hasName}) AS records
+                AND (kind = {JournalKind.InSql.IntentKind} OR {isHistory}) AND {hasName}) AS records
             WHERE bytes <= {MaxBytes} ORDER BY seq
             """,
             row => row.BytesOrNull("result"),
