@@ -16,6 +16,9 @@ namespace Coordination.AgentFramework;
 /// <param name="Requests">The tool calls that wait for approval.</param>
 internal sealed record AgentRunOutput(string Text, List<ToolApprovalRequestContent> Requests)
 {
+    /// <summary>The other requests at which a workflow waits.</summary>
+    public List<WorkflowRequest> Inputs { get; private init; } = [];
+
     public static bool IsWorkflow(AgentSession session) => session.GetType().Name == "WorkflowSession";
 
     public static AgentRunOutput Of(AgentResponse response)
@@ -41,7 +44,7 @@ internal sealed record AgentRunOutput(string Text, List<ToolApprovalRequestConte
         var outputs = prefersOutputs ? updates.FindAll(IsOutput) : [];
         // The updates of concurrent agents are interleaved.
         var inOrder = (outputs.Count > 0 ? outputs : updates).GroupBy(update => (update.AgentId, update.ResponseId)).SelectMany(one => one);
-        return Of(inOrder.ToAgentResponse()) with { Requests = [.. requests] };
+        return Of(inOrder.ToAgentResponse()) with { Requests = [.. requests], Inputs = [.. own.SelectMany(WorkflowRequest.In)] };
     }
 
     /// <summary>Throws the failure that an update of a workflow reports. The framework itself goes on after that of a nested workflow.</summary>

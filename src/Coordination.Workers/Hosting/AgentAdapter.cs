@@ -152,7 +152,7 @@ internal abstract class AgentAdapter
         [.. type.GetInterfaces().Where(i => i.IsGenericType && i.GetGenericTypeDefinition() == typeof(IAgent<,>))];
 }
 
-internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
+internal class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
     where TAgent : class, IAgent<TInput, TOutput>
 {
     public override bool Undoes => typeof(TAgent).IsAssignableTo(typeof(IUndoingAgent));
@@ -251,7 +251,7 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
     protected override IReadOnlyList<CallerValue> CallerValuesOf(JsonElement input, JsonElement? omitted) =>
         CallerValues.Of(input, omitted, typeof(TInput));
 
-    private static Task UndoAsync(IServiceProvider services, PerformedEffects effects, AgentContext context) =>
+    private Task UndoAsync(IServiceProvider services, PerformedEffects effects, AgentContext context) =>
         UndoList.Of((IUndoingAgent)Resolve(services)).RunAsync(effects, context);
 
     /// <summary>The caller may not need the member, so only strict checks refuse the output. Strict replay does too if the JSON lacks the member.</summary>
@@ -285,7 +285,7 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
             ? value!
             : throw new PermanentFailure(problem!.Message, problem.ReasonCode) { IsUnread = true };
 
-    private static TAgent Resolve(IServiceProvider services)
+    protected virtual TAgent Resolve(IServiceProvider services)
     {
         try
         {

@@ -28,7 +28,7 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
     }
 
     /// <summary>Whether a person approves each call of the tool, in this loop or in any other function invocation.</summary>
-    public static bool NeedsApproval(AITool tool) => tool is AwaitsApproval || RequiresApproval(tool);
+    public static bool NeedsApproval(AITool tool) => tool.GetService<AwaitsApproval>() is not null || RequiresApproval(tool);
 
     public override Task<ChatResponse> GetResponseAsync(
         IEnumerable<ChatMessage> messages,
@@ -122,7 +122,8 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
         return options;
     }
 
-    private static IList<AITool>? Awaiting(IList<AITool>? tools) =>
+    /// <summary>Returns the tools with their need for approval hidden from function invocation, for an invoker that asks.</summary>
+    public static IList<AITool>? Awaiting(IList<AITool>? tools) =>
         tools?.Any(RequiresApproval) != true
             ? tools
             : [.. tools.Select(tool => tool is AIFunction function && RequiresApproval(tool) ? new AwaitsApproval(function) : tool)];
