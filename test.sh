@@ -151,6 +151,7 @@ results=$PWD/artifacts/test-results
 run=$PWD/artifacts/bin/Coordination.TestRun/release/Coordination.TestRun
 templates=$PWD/src/Coordination.Host/Projects/Templates
 python=${COORDINATION_PYTHON:-$PWD/artifacts/python/bin/python}
+python_langgraph=${COORDINATION_PYTHON_LANGGRAPH:-$PWD/artifacts/python-langgraph/bin/python}
 sdk_node=${COORDINATION_NODE:-$PWD/artifacts/node/bin/node}
 # The tests of the SDKs and the samples start the command dozens of times, and this copy has the assemblies that were compiled ahead of time.
 sdk_tool=$PWD/artifacts/bin/Coordination.Gateway.Tests/release/coordination
@@ -331,9 +332,12 @@ check_python() (
     step python-format "$python" -m ruff format --check
     step python-lint "$python" -m ruff check
     step python-types "$python" -m mypy
-    step template-format "$python" -m ruff format --check --no-cache --config pyproject.toml "$templates/python"
-    step template-lint "$python" -m ruff check --no-cache --config pyproject.toml "$templates/python"
+    step langgraph-types "$python" -m mypy --python-executable "$python_langgraph" --follow-imports=silent src/coordination/*langgraph*.py
+    step template-format "$python" -m ruff format --check --no-cache --config pyproject.toml "$templates"/python*
+    step template-lint "$python" -m ruff check --no-cache --config pyproject.toml "$templates"/python*
     step template-types env MYPYPATH=src "$python" -m mypy "$templates/python"
+    step template-types env MYPYPATH=src "$python" -m mypy "$templates/python-openai-agents"
+    step template-types env MYPYPATH=src "$python" -m mypy --python-executable "$python_langgraph" "$templates"/python-langgraph/*.py
     local more=(../../samples/Trip ../../tests/Coordination.Gateway.Tests/programs/python/parity ../../bench/Coordination.Bench/Peers/others/agents.py
         ../../tests/Coordination.Gateway.Tests/programs/python/stateful.py ../../tests/Coordination.Packages.Tests/Kubernetes/programs)
     step trip-format "$python" -m ruff format --check --no-cache --config pyproject.toml "${more[@]}"
@@ -356,9 +360,9 @@ check_typescript() (
     step typescript-types npm run check
     step typescript-lint npm run lint
     step programs-types node_modules/.bin/tsc --project "$programs"
-    step programs-lint node_modules/.bin/oxlint --deny-warnings --config .oxlintrc.json "$programs" "$templates/typescript" \
+    step programs-lint node_modules/.bin/oxlint --deny-warnings --config .oxlintrc.json "$programs" "$templates"/typescript* \
         "$peers/agents.mjs"
-    step programs-format node_modules/.bin/prettier --check --config .prettierrc.json "$programs" "$templates/typescript"
+    step programs-format node_modules/.bin/prettier --check --config .prettierrc.json "$programs" "$templates"/typescript*
     step released-typescript-types node_modules/.bin/tsc --project ../../tests/Coordination.Compatibility.Tests/Programs
     cd ../../samples/Refunds
     step refunds-packages npm ci --no-audit --no-fund
@@ -421,6 +425,7 @@ test_python() (
     cd sdks/python
     export COORDINATION_BIN=$sdk_tool
     step python-tests "$python" -m pytest
+    step langgraph-tests "$python_langgraph" -m pytest tests/adapters/test_langgraph.py
 )
 test_typescript() (
     PATH=$(dirname "$sdk_node"):$PATH

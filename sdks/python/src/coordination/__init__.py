@@ -5,6 +5,7 @@ Declare agents with `agent`, and execute them with `serve`. The module `coordina
 
 from ._runs import BallotChoice
 from ._serve import serve
+from ._tool_calls import current_key
 from ._version import __version__
 from ._worker import Served
 from .agents import Agent, AgentOptions, agent
@@ -73,6 +74,7 @@ __all__ = [
     "agent",
     "contract",
     "current_context",
+    "current_key",
     "model",
     "serve",
     "tool",

@@ -15,6 +15,8 @@ Behavior = Literal[
     "keepsValueTypes",
     "keepsUndeclaredMembers",
     "omitsReplayedLogs",
+    "restoresToolContexts",
+    "refusesThreadsInTimeouts",
 ]
 
 # A gateway of release 0.6 sends only the name of a step's defaults.

@@ -93,7 +93,7 @@ def calling(name: str, function: Callable[..., object], kind: Any, *, takes_key:
             )
         while isawaitable(result):
             result = await result
-        return _results.written(result, kind)
+        return _results.written(await _results.finished(result), kind)
 
     return _results.watching(name, AgentState(function), call)
 

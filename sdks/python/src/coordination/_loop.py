@@ -3,11 +3,15 @@
 import asyncio
 import functools
 import threading
+import traceback
 from collections.abc import Callable
 from contextvars import Context, copy_context
 from typing import Any, TypeVar, TypeVarTuple
 
-from ._scope import FROM_THREAD, SCOPE, TIME_LIMITS, Scope, StepTask, running_time_limits
+from ._own_code import is_own, place_in_own_code
+from ._scope import DURABLE_LIMIT, FROM_THREAD, SCOPE, TIME_LIMITS, Scope, StepTask, end_step, running_time_limits
+from ._threads import ThreadJob
+from .errors import PermanentFailure
 
 T = TypeVar("T")
 Args = TypeVarTuple("Args")
@@ -41,7 +45,7 @@ class ActivationLoop(asyncio.SelectorEventLoop):
         timer = super().call_at(when, _contained(callback, context), *args, context=context)
         # Only its callback's name shows that a timer is a time limit.
         if _scope_of(context) and getattr(callback, "__name__", "") in ("_on_timeout", "_release_waiter"):
-            TIME_LIMITS.set((*running_time_limits(), timer))
+            TIME_LIMITS.set((*running_time_limits(), (timer, place_in_own_code())))
         return timer
 
     def create_task(self, coro: Any, **options: Any) -> asyncio.Task[Any]:
@@ -57,11 +61,31 @@ class ActivationLoop(asyncio.SelectorEventLoop):
 
     def run_in_executor(self, executor: Any, func: Callable[[*Args], T], *args: *Args) -> asyncio.Future[T]:
         scope = _scope_of(None)
+        if scope and not scope.is_step and "adapter" in scope.start:
+            scope.jobs.append(super().run_in_executor(executor, func, *args))
+            return asyncio.shield(scope.jobs[-1])
         # A call's result is recorded, so only a step needs the same order of jobs in each execution.
         if not (scope and scope.is_step):
             return super().run_in_executor(executor, func, *args)
+        _refuse_in_time_limit(scope)
+        if "adapter" in scope.start:
+            return ThreadJob(scope, executor, functools.partial(func, *args)).outcome
         submit = super().run_in_executor
         return scope.activity.in_order(Context().run(lambda: submit(executor, func, *args)))
+
+
+def _refuse_in_time_limit(scope: Scope) -> None:
+    """A job keeps the activation open, so no limit can end it. The jobs of libraries are short."""
+    if (name := DURABLE_LIMIT.get()) is None or not scope.has("refusesThreadsInTimeouts"):
+        return
+    modules = (frame.f_globals.get("__name__") for frame, _ in traceback.walk_stack(None))
+    if is_own(next(module for module in modules if module not in (__name__, "asyncio.threads"))):
+        end_step(
+            PermanentFailure(
+                f"ctx.timeout({name!r}) cannot end the thread job at {place_in_own_code()}. "
+                "Start the job in the function of ctx.read or ctx.effect."
+            )
+        )
 
 
 def _contained(callback: Callable[..., object], context: Context | None) -> Any:

@@ -11,9 +11,10 @@ from functools import cache, partial
 from importlib import import_module
 from typing import Any, Literal, TypeAlias
 
-from . import _model_errors
+from . import _direct, _model_errors
 from ._json import JsonObject, milliseconds
-from ._scope import SCOPE, current_scope, mistake
+from ._scope import SCOPE, current_scope
+from ._threads import wait_for_step
 from ._tools import known_to
 from .errors import Failure, InvalidRequest
 
@@ -27,7 +28,8 @@ _FORMATS = {
     "/responses/input_tokens": "responsesTokens",
     "/v1/messages/count_tokens": "messagesTokens",
 }
-_DEPLOYMENT = re.compile(r"/deployments/([^/]+)")
+BASE_URL = "http://gateway.invalid"
+DEPLOYMENT = re.compile(r"/deployments/([^/]+)")
 """Azure's client begins each path with it."""
 
 
@@ -37,10 +39,11 @@ def client_options(backend: str, client: ModelClient | None) -> dict[str, Any]:
     if client not in ("openai", "anthropic", "langchain_openai"):
         raise ValueError(f"The client must be 'openai', 'anthropic' or 'langchain_openai', not {client!r}.")
     http = _http_library("anthropic" if client == "anthropic" else "openai")
-    options = {"api_key": "unused", "base_url": "http://gateway.invalid", "max_retries": 0, "timeout": None}
-    asynchronous = http.AsyncClient(transport=_Transport(backend, http), timeout=None, trust_env=False)
+    options = {"api_key": "unused", "base_url": BASE_URL, "max_retries": 0, "timeout": None}
+    target = {"backend": backend}
+    asynchronous = _client_type(http)(transport=Transport(target, http), timeout=None, trust_env=False)
     if client == "langchain_openai":
-        blocking = http.Client(transport=http.MockTransport(partial(_refuse_blocking, http)), trust_env=False)
+        blocking = http.Client(transport=BlockingTransport(target, http), trust_env=False)
         return options | {"http_async_client": asynchronous, "http_client": blocking}
     return options | {"http_client": asynchronous}
 
@@ -52,9 +55,20 @@ def _http_library(client: str) -> Any:
     return import_module(next(base for base in bases if base.__name__ == "AsyncClient").__module__.partition(".")[0])
 
 
-def _refuse_blocking(http: Any, request: object) -> Any:
-    problem = "A model call must be awaited. Make the node an `async def`, and use `ainvoke` or `astream`."
-    return _types_for(http)[1](mistake(problem))
+def served_path(path: str) -> str | None:
+    """Return the end of a provider's path, if the gateway serves it."""
+    return next((served for served in _FORMATS if path.endswith(served)), None)
+
+
+@cache
+def _client_type(http: Any) -> Any:
+    class Explained(type):
+        """A synchronous client refuses the options, and its message has nothing of them but this text."""
+
+        def __repr__(cls) -> str:
+            return "the asynchronous client of ctx.model. Use AsyncOpenAI or AsyncAnthropic"
+
+    return Explained("AsyncClient", (http.AsyncClient,), {})
 
 
 class _Call:
@@ -123,7 +137,7 @@ class _Call:
 async def _describe(request: Any) -> JsonObject:
     """Report the whole request. The gateway decides which options may reach the provider."""
     path = request.url.path
-    deployment = _DEPLOYMENT.match(path)
+    deployment = DEPLOYMENT.match(path)
     wire_format = _FORMATS.get(path[deployment.end() :] if deployment else path)
     if wire_format is None or request.method != "POST":
         raise InvalidRequest(
@@ -140,23 +154,26 @@ async def _describe(request: Any) -> JsonObject:
         "timeoutMs": None if timeout in (None, math.inf) else milliseconds(timeout),
         "wrappedTools": known_to(current_scope().start, "wrappedTools"),
         "guardedTools": known_to(current_scope().start, "guardedTools"),
+        "unscopedTools": known_to(current_scope().start, "unscopedTools"),
     }
 
 
-class _Transport:
+class Transport:
     """An asynchronous transport for either HTTP library."""
 
-    def __init__(self, backend: str, http: Any) -> None:
-        self._backend = backend
+    def __init__(self, target: JsonObject, http: Any) -> None:
+        self._target = target
         self._http = http
 
     async def handle_async_request(self, request: Any) -> Any:
+        if SCOPE.get() is None and not _direct.is_in_worker():
+            return await _direct.send(self._http, request, self._target["backend"])
         call_type, failed_type = _types_for(self._http)
         package = "anthropic" if request.url.path.startswith("/v1/messages") else "openai"
         translate = partial(_model_errors.of_client, package=package, http=self._http, request=request)
         try:
             wire = await _describe(request)
-            call = call_type(wire | {"backend": self._backend}, translate)
+            call = call_type(wire | self._target, translate)
             headers = await call.begin()
         except Failure as failure:
             return failed_type(translate(failure))
@@ -166,10 +183,35 @@ class _Transport:
     async def aclose(self) -> None:
         pass
 
-    async def __aenter__(self) -> "_Transport":
+    async def __aenter__(self) -> "Transport":
         return self
 
     async def __aexit__(self, *error: object) -> None:
+        pass
+
+
+class BlockingTransport:
+    """Serves a synchronous client in a thread of an adapter's step. A stream arrives there as a whole."""
+
+    def __init__(self, target: JsonObject, http: Any) -> None:
+        self._target = target
+        self._http = http
+
+    def handle_request(self, request: Any) -> Any:
+        if SCOPE.get() is None and not _direct.is_in_worker():
+            return _direct.send_blocking(self._http, request, self._target["backend"])
+        try:
+            return wait_for_step(partial(self._whole, request), "A model call")
+        except Failure as failure:
+            return _types_for(self._http)[1](failure)
+
+    async def _whole(self, request: Any) -> Any:
+        response = await Transport(self._target, self._http).handle_async_request(request)
+        if response.status_code != 200:
+            return response
+        return self._http.Response(200, headers=response.headers, content=await response.aread())
+
+    def close(self) -> None:
         pass
 
 

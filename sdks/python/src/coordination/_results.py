@@ -1,6 +1,6 @@
 """The way of a function's result from its call to the agent."""
 
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Iterator
 from contextlib import contextmanager
 from typing import Any
 
@@ -11,6 +11,13 @@ from ._json import Json, JsonObject, adapter, dump, encode, faults, load
 from ._recorded import dump_for_reader, load_recorded
 from ._scope import Function, current_scope
 from ._unrecorded import AgentState
+
+
+async def finished(result: object) -> object:
+    """Run a generator to its end, because its function has done nothing yet. The result is the list of its items."""
+    if isinstance(result, AsyncGenerator):
+        return [item async for item in result]
+    return list(result) if isinstance(result, Generator) else result
 
 
 def written(result: object, kind: Any = Any) -> Json:

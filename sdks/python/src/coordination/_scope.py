@@ -5,7 +5,7 @@ import threading
 from collections.abc import Awaitable, Callable, Mapping
 from contextvars import Context, ContextVar, copy_context
 from dataclasses import dataclass, field
-from typing import Any, TypeAlias
+from typing import Any, NoReturn, TypeAlias
 
 from . import _defaults, _failures
 from ._activation import Activity
@@ -24,11 +24,17 @@ AFTER: ContextVar[int] = ContextVar("coordination.after", default=0)
 
 FROM_THREAD: ContextVar[bool] = ContextVar("coordination.from_thread", default=False)
 
-TIME_LIMITS: ContextVar[tuple[asyncio.TimerHandle, ...]] = ContextVar("coordination.time_limits", default=())
-"""The timers of the enclosing `asyncio.timeout` and `wait_for`, which a suspension would lose."""
+TimeLimit: TypeAlias = tuple[asyncio.TimerHandle, str | None]
+TIME_LIMITS: ContextVar[tuple[TimeLimit, ...]] = ContextVar("coordination.time_limits", default=())
+"""The timers of the enclosing `asyncio.timeout` and `wait_for`, which a suspension would lose, with their places."""
+
+DURABLE_LIMIT: ContextVar[str | None] = ContextVar("coordination.durable_limit", default=None)
+"""The name of the enclosing `ctx.timeout`."""
 
 _MAX_REQUEST_BYTES = 48 * 1024 * 1024
 _NULLABLE = {"value", "args", "input", "payload"}
+_NAMED = {"model", "tool", "read", "effect", "mcp"}
+"""The requests that name the framework's agent which makes them."""
 _PLACES = {
     "effect": "an effect's arguments",
     "read": "a read's arguments",
@@ -40,6 +46,10 @@ _PLACES = {
     "ask": "a question",
     "return": "the output",
 }
+
+
+class RequestTooLarge(ValueError):
+    """The connection does not carry a request of this size."""
 
 
 def current_scope() -> "Scope":
@@ -59,9 +69,17 @@ def mistake(message: str) -> Exception:
     return PermanentFailure(message) if scope is None or scope.is_step else CoordinationError(message)
 
 
-def running_time_limits() -> tuple[asyncio.TimerHandle, ...]:
+def end_step(error: BaseException) -> NoReturn:
+    """Raise an error that ends the scope even if a framework swallows it."""
+    scope = current_scope()
+    if not scope.has_failed:
+        scope.fail(error)
+    raise error
+
+
+def running_time_limits() -> tuple[TimeLimit, ...]:
     now = asyncio.get_running_loop().time()
-    return tuple(timer for timer in TIME_LIMITS.get() if not timer.cancelled() and timer.when() > now)
+    return tuple((timer, place) for timer, place in TIME_LIMITS.get() if not timer.cancelled() and timer.when() > now)
 
 
 class StepTask(asyncio.Task[Any]):
@@ -121,12 +139,14 @@ class Scope:
         self.number = number
         self.start = start
         self.thread = threading.get_ident()
+        self.loop = asyncio.get_running_loop()
         self.activity = Activity(self._flush)
         self.pending: dict[int, Pending] = {}
         self.tasks: set[asyncio.Task[Any]] = set()
         self.unawaited: dict[object, str] = {}
         self.streams: set[int] = set()
         self.closed = False
+        self.has_failed = False
         self.is_replaying = bool(self.is_step and start.get("isReplay"))
         self.is_suspended = False
         self.unrecorded = UnrecordedWork()
@@ -134,6 +154,12 @@ class Scope:
         """The method of each HTTP request that a call's function has sent, and OTHER for each other connection."""
         self.hazards = Hazards()
         self.channels: set[int] = set()
+        self.contexts = asyncio.Lock()
+        """Held during each call of a tool that gets a framework's context."""
+        self.jobs: list[asyncio.Future[Any]] = []
+        """The thread jobs of a framework's tool, which a cancellation does not end."""
+        self.notes: JsonObject = {}
+        """What the function of a tool records beside its outcome."""
         self._write = write
         self._batch: list[bytes] = []
         self._last_id = 0
@@ -180,10 +206,12 @@ class Scope:
         advances: bool = True,
     ) -> Pending:
         """Make a request without waiting for its result."""
-        is_wait = op in ("ask", "sleep", "child", "vote") or (op == "receive" and members.get("timeoutMs"))
-        if is_wait and running_time_limits():
+        is_wait = op in ("ask", "approve", "sleep", "child", "vote") or (op == "receive" and members.get("timeoutMs"))
+        if is_wait and (limits := running_time_limits()):
+            place = limits[-1][1]
             raise mistake(
                 f"ctx.{op} can suspend the step, which ends `asyncio.timeout` and `wait_for`. Use `ctx.timeout`."
+                + (f" The timer was started at {place}." if place else "")
             )
         future = asyncio.get_running_loop().create_future()
         pending = Pending(self, self._post(op, members), future, functions or {}, on_part, advances)
@@ -215,10 +243,15 @@ class Scope:
 
     def fail(self, error: BaseException) -> None:
         """End the scope with this error, whatever its code does next."""
+        self.has_failed = True
         wire = _failures.to_wire(error)
         if not self.is_step:
             wire |= _failures.call_facts(error, wire["kind"], self.sent, records_errors=self.has("recordsErrors"))
-        self.notify("return", error=wire)
+        try:
+            self.notify("return", error=wire)
+        except ValueError:
+            self.notes = {}
+            self.notify("return", error=wire)
 
     def exit(self, error: SystemExit | KeyboardInterrupt) -> None:
         """Cancel the scope's code and fail it, instead of ending the process."""
@@ -250,6 +283,10 @@ class Scope:
             self.unrecorded.check_ids(encode(members), _PLACES[op])
         if op == "return" and self.unrecorded.changed:
             members["changed"] = self.unrecorded.changed
+        if op == "return" and self.notes:
+            members["notes"] = self.notes
+        if op in _NAMED and (adapter := self.start.get("adapter")):
+            members = members | {"agent": adapter.agent_name()}
         while self.unrecorded.unreported:
             self._append("unrecorded", self.unrecorded.unreported.popleft())
         return self._append(op, members | self.hazards.facts() if op == "return" else members)
@@ -259,7 +296,7 @@ class Scope:
         # Encoding now raises in the caller, and keeps later changes of the arguments out of the request.
         line = encode({"op": op, **request, "id": self._last_id + 1, "after": AFTER.get()})
         if len(line) > _MAX_REQUEST_BYTES:
-            raise ValueError(f"A request has {len(line)} bytes of JSON. The limit is {_MAX_REQUEST_BYTES}.")
+            raise RequestTooLarge(f"A request has {len(line)} bytes of JSON. The limit is {_MAX_REQUEST_BYTES}.")
         self._last_id += 1
         if not self.closed:
             self._batch.append(line)
@@ -279,12 +316,25 @@ class Scope:
                     "The agent returned while a task that nothing awaits had an open call of the context. "
                     "Await or cancel the task, or use `asyncio.TaskGroup`."
                 )
-            self.notify("return", value=value)
+            self._send_result(value)
         except BaseException as error:
             if isinstance(error, Unrecordable) and error.is_result and not self.is_step:
                 self.notify("return", value=None, unrecordable=str(error))
             else:
                 self.fail(self._exit or error)
+
+    def _send_result(self, value: Json) -> None:
+        try:
+            self.notify("return", value=value)
+        except ValueError as error:
+            # The function has succeeded, so the error must not count as its own.
+            if self.is_step or not (isinstance(error, RequestTooLarge) or self.notes):
+                raise
+            self.notes = {}
+            cause = (
+                "it is too large" if isinstance(error, RequestTooLarge) else "its changes of the context are no JSON"
+            )
+            self.notify("return", value=None, unrecordable=f"its result was not kept: {cause}")
 
     def _flush(self) -> None:
         if not self.closed and (self._batch or self._in_activation):

@@ -5,7 +5,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
 from ._json import Duration, Json, milliseconds
-from ._scope import AFTER, current_scope
+from ._scope import AFTER, DURABLE_LIMIT, current_scope
 
 
 @asynccontextmanager
@@ -13,7 +13,8 @@ async def timeout(name: str, limit: Duration) -> AsyncIterator[None]:
     """The gateway's timer takes the place of the loop's. `asyncio.timeout` still cancels the block."""
     before = AFTER.get()
     timer = current_scope().open("timeout", {"name": name, "ms": milliseconds(limit)})
-    inside = True
+    inside, outer = True, DURABLE_LIMIT.get()
+    DURABLE_LIMIT.set(name)
 
     def expire(future: asyncio.Future[Json]) -> None:
         if inside and not future.cancelled():
@@ -30,4 +31,5 @@ async def timeout(name: str, limit: Duration) -> AsyncIterator[None]:
     finally:
         inside = False
         AFTER.set(before)
+        DURABLE_LIMIT.set(outer)
         timer.cancel()

@@ -1,34 +1,31 @@
 """Wraps a function as a tool whose calls are effects, for any agent framework."""
 
 import asyncio
-import contextlib
 import functools
 import inspect
 import logging
-from collections.abc import Callable, Coroutine
-from typing import Any, Literal, TypeAlias, get_args, get_origin, get_type_hints
+from collections.abc import Awaitable, Callable, Collection, Coroutine
+from dataclasses import dataclass
+from typing import Any, Literal, TypeAlias
+from uuid import uuid4
 
-from . import _effects, _results, _values
-from ._json import Duration, Json, JsonObject, dump, members, milliseconds
-from ._scope import current_scope, mistake
-from ._unrecorded import IS_ALLOWED, AgentState, watch_contexts
+from . import _direct, _effects, _injected, _results
+from ._json import Duration, JsonObject, dump, members, milliseconds
+from ._scope import SCOPE, current_scope, end_step, mistake
+from ._tool_calls import KEY, call_tool, may_have_acted, outlast
+from ._unrecorded import IS_ALLOWED, AgentState
 from .effects import EffectClass, EffectOptions
+from .errors import PermanentFailure
 
 Approval: TypeAlias = bool | Callable[..., bool]
 
 _KEY = "idempotency_key"
-_INJECTED = {
-    ("agents", "RunContextWrapper"),
-    ("langchain_core", "RunnableConfig"),
-    ("langgraph", "ToolRuntime"),
-}
-"""The types of the arguments that a framework adds, by package and name."""
 
 _log = logging.getLogger("coordination")
 
 
-ToolList: TypeAlias = Literal["wrappedTools", "guardedTools"]
-"""A member of a model's request: the names of all wrapped tools, or of those that have a guard or an approval."""
+ToolList: TypeAlias = Literal["wrappedTools", "guardedTools", "unscopedTools"]
+"""A member of a model's request: the names of all wrapped tools, those with a guard or approval, or without scope."""
 
 _AT_MODULE_LEVEL: dict[str, Any] = {}
 
@@ -41,7 +38,8 @@ def names_in(start: JsonObject | None, kind: ToolList) -> set[str]:
 
 def known_to(start: JsonObject | None, kind: ToolList) -> list[str] | None:
     """Return the names that count for a step. Another step may have wrapped a different function under one name."""
-    return sorted(names_in(None, kind) | names_in(start, kind)) or None
+    replaced = names_in(start, "wrappedTools") if kind == "unscopedTools" else set()
+    return sorted(names_in(None, kind) - replaced | names_in(start, kind)) or None
 
 
 def declare(
@@ -54,33 +52,94 @@ def declare(
     options: EffectOptions,
     start: JsonObject | None,
 ) -> Callable[..., Coroutine[Any, Any, Any]]:
-    terms = members(assignee=assignee, default=default and {"afterMs": milliseconds(default[0]), "answer": default[1]})
     tool = _effects.tool_members(name or _unbound(function).__name__, effect_class, options)
-    names_in(start, "wrappedTools").add(tool["name"])
-    if approval is not False or "requires" in tool:
-        names_in(start, "guardedTools").add(tool["name"])
-    return _wrap(function, tool, approval, terms)
+    declared = Declaration(tool, approval, assignee, default)
+    declared.register(start)
+    return _wrap(function, declared)
 
 
-def _wrap(
-    function: Callable[..., object], tool: JsonObject, approval: Approval, terms: JsonObject
-) -> Callable[..., Coroutine[Any, Any, Any]]:
+@dataclass(frozen=True)
+class Declaration:
+    """What the application says about a tool."""
+
+    tool: JsonObject
+    approval: Approval = False
+    assignee: str | None = None
+    default: tuple[Duration, bool] | None = None
+    has_framework_approval: bool = False
+    """Whether the framework asks about every call."""
+
+    @property
+    def name(self) -> str:
+        return str(self.tool["name"])
+
+    @property
+    def is_unscoped(self) -> bool:
+        """Whether nothing says if a second call is another effect, or the model's repeat in other words."""
+        has_identity = any(self.tool.get(option) for option in ("scope", "key", "once"))
+        is_approved = self.approval is True or self.has_framework_approval
+        return not (has_identity or is_approved) and self.tool["class"] not in ("pure", "idempotent")
+
+    @property
+    def named_arguments(self) -> list[str]:
+        """The arguments that its scope, its guard and its approval name."""
+        guard = self.tool.get("requires", {})
+        paths = [*self.tool.get("scope", ()), *guard.get("equal", ()), *guard.get("atMost", ())]
+        return sorted({*(path.split(".")[0] for path in paths), *self._approval_parameters})
+
+    def register(self, start: JsonObject | None) -> None:
+        names_in(start, "wrappedTools").add(self.name)
+        if self.approval is not False or self.has_framework_approval or "requires" in self.tool:
+            names_in(start, "guardedTools").add(self.name)
+        unscoped = names_in(start, "unscopedTools")
+        (unscoped.add if self.is_unscoped else unscoped.discard)(self.name)
+
+    def check(self, parameters: Collection[str], injected: Collection[str] = ()) -> None:
+        """Report now what the gateway would report only at the model's first call."""
+        if unknown := {path.split(".")[0] for path in self.tool.get("scope", ())} - {*parameters}:
+            raise mistake(
+                f"The scope of the tool {self.name!r} names {min(unknown)!r}, which is none of its parameters."
+            )
+        _check_facts(self.tool, {*parameters} - {*injected})
+        if unknown := {*self._approval_parameters} - {*parameters}:
+            raise TypeError(f"The approval of {self.name!r} has the parameter {min(unknown)!r}, which the tool lacks.")
+
+    def request(self, recorded: JsonObject, arguments: JsonObject) -> JsonObject:
+        """Return the members of the request `tool`. The approval's predicate gets the arguments."""
+        request = {"tool": self.tool, "args": _effects.stable(recorded, dump)}
+        if self.approval is False:
+            return request
+        default = self.default and {"afterMs": milliseconds(self.default[0]), "answer": self.default[1]}
+        approval = members(assignee=self.assignee, default=default, needed=self._needs_approval(arguments))
+        return request | {"approval": approval}
+
+    @property
+    def _approval_parameters(self) -> list[str]:
+        return [] if isinstance(self.approval, bool) else list(inspect.signature(self.approval).parameters)
+
+    def _needs_approval(self, arguments: JsonObject) -> bool:
+        """Only a predicate that returns False spares a call the question."""
+        if isinstance(self.approval, bool):
+            return self.approval
+        try:
+            return self.approval(**{name: arguments[name] for name in self._approval_parameters}) is not False
+        except Exception:
+            _log.exception("The approval predicate of %s has failed, so a person decides on the call.", self.name)
+            return True
+
+
+def _wrap(function: Callable[..., object], declared: Declaration) -> Callable[..., Coroutine[Any, Any, Any]]:
     """Frameworks read the result's name, signature and docstring."""
-    own, original = inspect.signature(function), _unbound(function)
+    tool, own, original = declared.tool, inspect.signature(function), _unbound(function)
     hidden = {_KEY, *(function.keywords if isinstance(function, functools.partial) else ())}
     offered = own.replace(parameters=[one for one in own.parameters.values() if one.name not in hidden])
-    injected = _injected_parameters(original)
-    if unknown := {path.split(".")[0] for path in tool.get("scope", ())} - offered.parameters.keys():
-        raise mistake(
-            f"The scope of the tool {tool['name']!r} names {min(unknown)!r}, which is none of its parameters."
-        )
-    _check_facts(tool, offered.parameters.keys() - injected)
+    typed, marked = _injected.parameters_of(original)
+    declared.check(offered.parameters.keys(), typed)
     if tool["class"] == "keyed" and _KEY not in own.parameters:
         raise mistake(
             f"The keyed tool {tool['name']!r} has no parameter `{_KEY}`, so a crash could repeat its effect. "
             "Add it and pass it to the target, or choose another effect class."
         )
-    is_needed = _predicate(approval, offered, tool["name"])
     state, is_allowed = AgentState(original), IS_ALLOWED.get()
 
     @functools.wraps(original)
@@ -88,33 +147,28 @@ def _wrap(
         bound = offered.bind(*args, **kwargs)
         bound.apply_defaults()
         arguments = dict(bound.arguments)
-        watched = [] if is_allowed or IS_ALLOWED.get() else [arguments[name] for name in injected & arguments.keys()]
 
-        async def call(message: JsonObject) -> Json:
+        async def call(key: str | None) -> object:
             whole = own.bind_partial()
-            whole.arguments.update(arguments | {_KEY: message.get("key")})
-            has_changed = watch_contexts(watched)
-            try:
-                result = await call_function(function, whole)
-            finally:
-                if has_changed():
-                    current_scope().unrecorded.changed_context(tool["name"])
-            return _results.written(result) if current_scope().has("keepsValueTypes") else dump(result)
+            whole.arguments.update(arguments | {_KEY: key})
+            return await call_function(function, whole)
 
-        # Release 0.5 recorded an injected argument that is JSON, and a stored step must replay with equal arguments.
-        recorded = {name: value for name, value in arguments.items() if name not in injected or _is_json(value)}
-        request = {"tool": tool, "args": _effects.stable(recorded, dump)}
-        if approval is not False:
-            request["approval"] = terms | {"needed": is_needed(arguments)}
-        scope, functions = current_scope(), {"call": _results.watching(tool["name"], state, call)}
-        pending = scope.open("tool", request, functions=functions)
-        result = await pending.result()
-        if "text" in result:
-            return result["text"]
-        with _results.after_effect():
-            value = _values.restore(result.get("value")) if scope.has("keepsValueTypes") else result.get("value")
-            _effects.supply_facts(pending, tool, value)
-            return value
+        if SCOPE.get() is None and not _direct.is_in_worker():
+            _direct.require_unprotected(tool, has_approval=declared.approval is not False)
+            return await _results.finished(await call(uuid4().hex))
+        if current_scope().has("restoresToolContexts"):
+            recorded = {name: value for name, value in arguments.items() if name not in typed | marked}
+            contexts = _injected.contexts_in(value for name, value in arguments.items() if name not in recorded)
+        else:
+            # Release 0.5 recorded an injected argument that is JSON, and a stored step must replay with equal ones.
+            recorded = {name: value for name, value in arguments.items() if name not in typed or _is_json(value)}
+            contexts = [getattr(arguments[name], "context", None) for name in typed & arguments.keys()]
+        watched = [] if is_allowed or IS_ALLOWED.get() else contexts
+        request = declared.request(recorded, arguments)
+        outcome = await call_tool(request, lambda: _refusing_signals(declared.name, call(KEY.get())), watched, state)
+        if outcome.notes and "refusal" in outcome.notes:
+            end_step(PermanentFailure(outcome.notes["refusal"]))
+        return outcome.value if outcome.text is None else outcome.text
 
     invoke.__name__ = tool["name"]
     annotations = getattr(original, "__annotations__", {})
@@ -126,7 +180,6 @@ def _wrap(
 
 
 def _check_facts(tool: JsonObject, parameters: set[str]) -> None:
-    """Report now what the gateway would report only at the model's first call."""
     guard = tool.get("requires")
     if guard and (unknown := {path.split(".")[0] for path in guard["equal"] | guard["atMost"]} - parameters):
         raise mistake(f"The fact of the tool {tool['name']!r} names {min(unknown)!r}, which is none of its parameters.")
@@ -147,20 +200,23 @@ async def call_function(function: Callable[..., object], arguments: inspect.Boun
     if inspect.iscoroutinefunction(function):
         return await function(*arguments.args, **arguments.kwargs)
     job = asyncio.ensure_future(asyncio.to_thread(function, *arguments.args, **arguments.kwargs))
-    # A thread cannot be cancelled, and the gateway must not repeat or probe the call while it may still act.
-    while not job.done():
-        with contextlib.suppress(asyncio.CancelledError):
-            await asyncio.wait([job])
+    await outlast(job)
     result = job.result()
     return await result if inspect.isawaitable(result) else result
 
 
-def _injected_parameters(function: Callable[..., object]) -> set[str]:
+async def _refusing_signals(name: str, call: Awaitable[object]) -> object:
+    """A framework would call the function again after its signal, which only an adapter can arrange."""
     try:
-        hints = get_type_hints(function)
-    except (NameError, TypeError):
-        hints = getattr(function, "__annotations__", {})
-    return {name for name, hint in hints.items() if _is_injected(hint)}
+        return await call
+    except Exception as error:
+        if not _injected.is_signal(error) or may_have_acted():
+            raise
+        refusal = current_scope().notes["refusal"] = (
+            f"The tool {name!r} has raised LangGraph's {type(error).__name__}, which cannot leave a recorded call. "
+            "Give the tool the option `approval`, or use coordination.langgraph.durable."
+        )
+        raise PermanentFailure(refusal) from None
 
 
 def _is_json(value: object) -> bool:
@@ -169,28 +225,3 @@ def _is_json(value: object) -> bool:
     except ValueError:
         return False
     return True
-
-
-def _is_injected(hint: object) -> bool:
-    kind = get_origin(hint) or hint
-    if type(None) in get_args(hint) and any(map(_is_injected, get_args(hint))):
-        return True
-    return any((base.__module__.partition(".")[0], base.__name__) in _INJECTED for base in getattr(kind, "__mro__", ()))
-
-
-def _predicate(approval: Approval, offered: inspect.Signature, tool: str) -> Callable[[dict[str, Any]], bool]:
-    """Only a predicate that returns False spares a call the question."""
-    if isinstance(approval, bool):
-        return lambda _: approval
-    names = list(inspect.signature(approval).parameters)
-    if unknown := set(names) - offered.parameters.keys():
-        raise TypeError(f"The approval of {tool!r} has the parameter {min(unknown)!r}, which the tool lacks.")
-
-    def is_needed(arguments: dict[str, Any]) -> bool:
-        try:
-            return approval(**{name: arguments[name] for name in names}) is not False
-        except Exception:
-            _log.exception("The approval predicate of %s has failed, so a person decides on the call.", tool)
-            return True
-
-    return is_needed

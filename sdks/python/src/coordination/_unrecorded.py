@@ -95,17 +95,14 @@ class AgentState:
         return [value, *value] if isinstance(value, list | set) else [value]
 
 
-def watch_contexts(injected: list[object]) -> Callable[[], bool]:
-    """Return a function that says whether the user's `context` in a framework's arguments has changed since now."""
-
-    def contents() -> list[object]:
-        return _contents([getattr(argument, "context", None) for argument in injected])
+def watch_contexts(contexts: list[object]) -> Callable[[], bool]:
+    """Return a function that says whether one of a framework's contexts has changed since now."""
 
     def is_same(earlier: object, later: object) -> bool:
         return earlier is later or (type(earlier) is type(later) and isinstance(earlier, _SCALARS) and earlier == later)
 
-    before = contents()
-    return lambda: len(after := contents()) != len(before) or not all(map(is_same, before, after))
+    before = _contents(contexts)
+    return lambda: len(after := _contents(contexts)) != len(before) or not all(map(is_same, before, after))
 
 
 def _contents(roots: list[object]) -> list[object]:

@@ -47,7 +47,7 @@ def restore(written: Json) -> Any:
         return written
     if _TAG not in written:
         return {name: restore(item) for name, item in written.items()}
-    kind = _class_named(written[_TAG])
+    kind = class_named(written[_TAG])
     if "json" in written:
         value = load(written["json"], kind)
         return value.astimezone(ZoneInfo(written["zone"])) if "zone" in written else value
@@ -167,7 +167,7 @@ def _instance(kind: Any, fields: dict[str, Any], written: JsonObject) -> Any:
     return value
 
 
-def _class_named(name: str) -> Any:
+def class_named(name: str) -> Any:
     module, _, path = name.partition(":")
     found: Any = sys.modules.get(module)
     for part in path.split("."):

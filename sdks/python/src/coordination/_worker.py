@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Iterable
 from typing import Any, TypeAlias
 
-from . import _defaults, _hooks
+from . import _defaults, _direct, _hooks
 from ._command import HOW_TO_GET_THE_COMMAND
 from ._failures import NotStarted
 from ._json import Json, JsonObject, encode
@@ -51,7 +51,7 @@ class Worker:
             if self._agents.setdefault(key, agent) is not agent:
                 raise ValueError(f"Two agents have the contract {key[0]}.")
         self._backends = list(backends)
-        self._defaults = _defaults.choose(defaults)
+        self._defaults = _for_adapters(_defaults.choose(defaults), list(self._agents.values()))
         self._on_message = on_message
         for agent in self._agents.values():
             _check_input(agent._announcement(), is_refused=self._defaults not in (None, _defaults.ORIGINAL))
@@ -74,6 +74,7 @@ class Worker:
             "backends": [backend._announcement() for backend in self._backends],
         }
         self._reader, self._writer = await _open(address)
+        _direct.worker_started(self)
         self.send(hello)
         reply = await self._read() or {}
         if reply.get("type") != "welcome":
@@ -106,6 +107,7 @@ class Worker:
 
     def close(self) -> None:
         self._writer.close()
+        _direct.worker_stopped(self)
         while self._scopes:
             self._scopes.popitem()[1].close()
 
@@ -169,6 +171,16 @@ class Worker:
 def _key_of(named: JsonObject) -> tuple[str, str | None]:
     """Several agent types may serve a contract that has a name of its own."""
     return named["contract"], named.get("agentType")
+
+
+def _for_adapters(defaults: str | None, served: list[Served]) -> str | None:
+    """An adapter needs the defaults 0.7, but must not change those of the program's other agents."""
+    adapters = [one for one in served if isinstance(one, Agent) and one._is_adapter]
+    if not adapters or defaults not in (None, "0.5", "0.6"):
+        return defaults
+    if defaults is None and len(adapters) == len(served):
+        return "0.7"
+    raise TypeError(f'The adapter of {adapters[0].contract.name} needs the defaults 0.7. Pass defaults="0.7".')
 
 
 def _check_input(agent: JsonObject, *, is_refused: bool) -> None:

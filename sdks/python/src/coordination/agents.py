@@ -7,9 +7,10 @@ from typing import Any, Generic, Literal, TypeAlias, TypedDict, TypeVar, Unpack,
 
 from pydantic import ValidationError
 
-from . import _runs, _tools, _values
+from . import _results, _runs, _tools, _values
 from ._failures import InvalidInput
 from ._json import Duration, Json, JsonObject, adapter, dump, faults, load, members, milliseconds, schema_of
+from ._own_code import declare_own
 from ._recorded import dump_for_reader, load_recorded
 from ._scope import current_scope
 from .context import Context
@@ -55,6 +56,7 @@ class Agent(Generic[In, Out]):
         self.contract = contract
         self.function = function
         self._options = options
+        self._is_adapter = False
         self._compensation: Compensation[In, Out] | None = None
         self._clean_up: CleanUp[In] | None = None
         self._undo: dict[str, tuple[str, Callable[[PastEffect, str], object]]] = {}
@@ -129,7 +131,8 @@ class Agent(Generic[In, Out]):
     async def _undo_one(self, call: JsonObject) -> None:
         effect = _past_effect(call["value"])
         function = self._undo[effect.tool][1]
-        await _tools.call_function(function, inspect.signature(function).bind(effect, call["key"]))
+        arguments = inspect.signature(function).bind(effect, call["key"])
+        await _results.finished(await _tools.call_function(function, arguments))
 
     def _written(self, output: Out) -> Json:
         kind: Any = self.contract.output
@@ -192,6 +195,7 @@ def agent(
             input=hints.get(parameters[0], untyped) if given.input is untyped else given.input,
             output=hints.get("return", untyped) if given.output is untyped else given.output,
         )
+        declare_own(getattr(function, "__module__", __name__))
         return Agent(typed, function, options)
 
     return declare

@@ -26,6 +26,9 @@ from .mcp import McpResult, McpTool, _tools_of
 from .settings import ChildSettings, RunSettings, _settings_json
 
 if TYPE_CHECKING:
+    from types import UnionType
+    from typing import _SpecialForm
+
     from .agents import Agent
 
 T = TypeVar("T")
@@ -138,7 +141,7 @@ class Context:
             function: Its arguments are JSON or Pydantic values, or a framework's run context. A plain `def` runs in a
                 thread. The model sees neither what a `functools.partial` binds, nor a parameter named
                 `idempotency_key`, which gets the effect's key.
-            effect_class: Use `pure` for a lookup. Without the option `scope`, a step has one effect of any other tool.
+            effect_class: Use `pure` for a lookup. A keyed or irreversible tool with parameters needs a `scope`.
             name: The name that the model sees. The default is the function's.
             approval: Whether a person must approve a call first, or a predicate with some of the function's parameters.
             assignee: Who should answer that question.
@@ -308,6 +311,7 @@ class Context:
         finally:
             IS_ALLOWED.set(before)
 
+    @overload
     async def ask(
         self,
         name: str,
@@ -317,7 +321,28 @@ class Context:
         subject: object = None,
         assignee: str | None = None,
         default: tuple[Duration, T] | None = None,
-    ) -> T:
+    ) -> T: ...
+    @overload
+    async def ask(
+        self,
+        name: str,
+        text: str,
+        answer: "_SpecialForm | UnionType",
+        *,
+        subject: object = None,
+        assignee: str | None = None,
+        default: tuple[Duration, object] | None = None,
+    ) -> Any: ...
+    async def ask(
+        self,
+        name: str,
+        text: str,
+        answer: Any,
+        *,
+        subject: object = None,
+        assignee: str | None = None,
+        default: tuple[Duration, object] | None = None,
+    ) -> Any:
         """Ask a person, and wait durably for the answer.
 
         Args:
@@ -338,8 +363,7 @@ class Context:
             default=default and {"afterMs": milliseconds(default[0]), "answer": dump_for_reader(default[1])},
             check=bool(check) or None,
         )
-        value: T = load_recorded(await current_scope().open("ask", request, functions=check).result(), answer)
-        return value
+        return load_recorded(await current_scope().open("ask", request, functions=check).result(), answer)
 
     @overload
     async def child(

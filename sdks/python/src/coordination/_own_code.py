@@ -1,0 +1,99 @@
+"""Tells the application's own code from its libraries, and finds the objects that this code can reach."""
+
+import functools
+import gc
+import sys
+import sysconfig
+from collections import deque
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from pathlib import Path
+from types import CodeType, FunctionType, MappingProxyType, MethodType, ModuleType, SimpleNamespace
+
+_HOLDERS = (dict, list, tuple, set, frozenset, deque, MappingProxyType, SimpleNamespace, MethodType, functools.partial)
+
+_packages: set[str] = set()
+
+
+def declare_own(module: str) -> None:
+    """Count the package of a module that declares an agent as the application's, even if it is installed."""
+    if (package := package_of(module)) != __package__:
+        _packages.add(package)
+
+
+def is_own(module: str | None) -> bool:
+    package = package_of(module)
+    return package in _packages or not _is_library(package)
+
+
+def package_of(module: str | None) -> str:
+    return (module or "builtins").partition(".")[0]
+
+
+def place_in_own_code() -> str | None:
+    """Return the file and the line of the innermost caller that belongs to the application."""
+    frame = sys._getframe()
+    while frame.f_back and not is_own(frame.f_globals.get("__name__")):
+        frame = frame.f_back
+    is_found = is_own(frame.f_globals.get("__name__"))
+    return f"{Path(frame.f_code.co_filename).name}:{frame.f_lineno}" if is_found else None
+
+
+@functools.cache
+def _is_library(package: str) -> bool:
+    if package in sys.stdlib_module_names or package == __package__:
+        return True
+    module = sys.modules.get(package)
+    path = Path(getattr(module, "__file__", None) or next(iter(getattr(module, "__path__", ())), ""))
+    return path.is_relative_to(sysconfig.get_path("stdlib")) or bool({"site-packages", "dist-packages"} & {*path.parts})
+
+
+def reachable(root: object, is_framework: Callable[[str], bool]) -> Iterator[object]:
+    """Yield the objects that a framework's object refers to, the nearest first.
+
+    Frameworks keep sub-agents and tools in closures, and an application's functions name them as globals. The search
+    follows both, and enters no other library's objects.
+    """
+    found, seen = deque([root]), {id(root): root}
+    while found:
+        value = found.popleft()
+        yield value
+        for other in _referents(value, is_framework):
+            if gc.is_tracked(other) and id(other) not in seen:
+                seen[id(other)] = other
+                found.append(other)
+
+
+def _referents(value: object, is_framework: Callable[[str], bool]) -> list[object]:
+    kind = type(value)
+    if isinstance(value, FunctionType):
+        return list(_used_by(value))
+    if issubclass(kind, type):
+        classes = [base for base in getattr(value, "__mro__", ()) if is_own(base.__module__)]
+        return [member for base in classes for member in vars(base).values()]
+    is_wrapper = kind in (staticmethod, classmethod, property) or kind.__module__ == "functools"
+    is_entered = is_wrapper or is_own(kind.__module__) or is_framework(package_of(kind.__module__))
+    return gc.get_referents(value) if is_entered or issubclass(kind, _HOLDERS) else []
+
+
+def _used_by(function: FunctionType) -> Iterator[object]:
+    for cell in function.__closure__ or ():
+        with suppress(ValueError):
+            yield cell.cell_contents
+    if not is_own(function.__globals__.get("__name__")):
+        return
+    yield from (function.__defaults__, function.__kwdefaults__)
+    names, namespaces = sorted(set(_names_in(function.__code__))), [function.__globals__]
+    for namespace in namespaces:
+        for value in (namespace[name] for name in names if name in namespace):
+            if not isinstance(value, ModuleType):
+                yield value
+            elif is_own(value.__name__) and not any(vars(value) is known for known in namespaces):
+                namespaces.append(vars(value))
+
+
+def _names_in(code: CodeType) -> Iterator[str]:
+    yield from code.co_names
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from _names_in(constant)
