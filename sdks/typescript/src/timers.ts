@@ -7,6 +7,7 @@ import type { JsonObject } from './json.ts'
 const LONG_TIMER_MS = 1000
 const STACK_FRAMES = 24
 const OWN_FOLDER = import.meta.dirname
+const PROMISED = 'node:timers/promises'
 const EXECUTOR = /new Promise \(<anonymous>\)\n(.*)/
 
 /** Node.js has no public way to read these members. Without them, no timer is reported. */
@@ -74,10 +75,13 @@ export class Timers {
   #last: Made | undefined
   /** A timer in the executor of a promise, which may go on to wait for something else. */
   #inExecutor: Started | undefined
+  /** The origin of a promise of `timers/promises`, which that module may still wrap in another. */
+  #inSleep: Span | undefined
 
   promised(promise: object, parent: object | undefined): void {
     const event = this.#next()
-    const origin = parent && this.#madeOf(parent)?.origin
+    if (this.#inSleep && !stackHere().includes(PROMISED)) this.#inSleep = undefined
+    const origin = this.#inSleep ?? (parent && this.#madeOf(parent)?.origin)
     this.#last = { order: event.order, run: event.run, origin: origin ?? event, owner: this }
     Stamp.put(promise, this.#last)
     const timer = this.#inExecutor
@@ -101,7 +105,7 @@ export class Timers {
     if (ms < LONG_TIMER_MS || repeats) return
     const [stack, source] = [stackHere(), String(callback)]
     const aborts = /\babort\w*\(/i.test(source) || stack.includes('node:internal/abort_controller')
-    const isPromised = stack.includes('node:timers/promises')
+    const isPromised = stack.includes(PROMISED)
     const isInExecutor = EXECUTOR.test(stack) && !isPromised
     // The functions that settle a promise are native.
     if (!aborts && !isInExecutor && !isPromised && !/\[native code]|\b(resolve|reject)\w*\(/.test(source)) return
@@ -109,6 +113,7 @@ export class Timers {
     const settles = isInExecutor || isPromised ? last?.order : undefined
     const started = { ...this.#next(), timer, aborts, settles, stack, activation: this.#activation }
     this.#timers.push(started)
+    if (isPromised) this.#inSleep = last?.origin
     if (!isInExecutor) return
     // The executor's own promise has no parent, so a later one with a parent is something that the executor waits for.
     if (last && last.run === started.run && last.origin.order !== last.order) this.#raceByHand(started, last)

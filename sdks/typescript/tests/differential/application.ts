@@ -58,7 +58,8 @@ const BODIES = {
   look(state: State, { amount }: z.infer<typeof Args>) {
     if (amount < 15) throw new RangeError(`Failure ${++state.failures}.`)
     state.seen.add(amount % 5)
-    return [undefined, null, state.seat, state.ledger.entries, { seat: state.seat }][amount % 5]
+    // Without a copy, a direct run would show the model what a parallel call has changed since.
+    return [undefined, null, state.seat, structuredClone(state.ledger.entries), { seat: state.seat }][amount % 5]
   },
   seat(state: State, { amount }: z.infer<typeof Args>) {
     if (state.last) state.last.amount++
