@@ -27,8 +27,13 @@ internal sealed class AgentParts
     public IReadOnlyList<AIAgent> Agents { get; }
 
     /// <summary>Returns the agent of a function that <c>AsAIFunction</c> has made, and the session to which it is bound.</summary>
-    public static IEnumerable<object> BehindSubAgent(AIFunction function) =>
-        ObjectWalk.From([function], part => part is AITool || part.GetType().DeclaringType == typeof(AIAgentExtensions));
+    public static IEnumerable<object> BehindSubAgent(AIFunction function)
+    {
+        // Middleware around the function holds the calling agent.
+        return ObjectWalk.From(ObjectWalk.From([function], part => part is AITool).Where(IsClosure), IsClosure);
+
+        static bool IsClosure(object part) => part.GetType().DeclaringType == typeof(AIAgentExtensions);
+    }
 
     public IEnumerable<string> Faults(ToolClasses classes)
     {

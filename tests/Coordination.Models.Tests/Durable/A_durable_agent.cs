@@ -159,6 +159,24 @@ public sealed class A_durable_agent
     }
 
     [Fact]
+    public async Task With_middleware_asks_once_for_an_approval_that_follows_a_sub_agent()
+    {
+        await using var host = await StartAsync(
+            client =>
+                Agent(client, "desk", Agent(client, "sub").AsAIFunction(), new ApprovalRequiredAIFunction(Act("pay")))
+                    .AsBuilder()
+                    .Use((_, call, next, token) => next(call, token))
+                    .Build(),
+            options => options.Effects = [new("pay")]
+        );
+        var questions = 0;
+
+        await host.RunAsync("sub:Hello pay:7", _ => ++questions > 0).TextAsync();
+
+        (questions, world.Count).ShouldBe((1, 1));
+    }
+
+    [Fact]
     public async Task Stops_if_a_sub_agents_request_for_approval_is_dropped()
     {
         await using var host = await StartAsync(
