@@ -239,7 +239,7 @@ async def _resumed(function: Callable[[], Awaitable[object]], answers: list[obje
         except Exception as error:
             outcome.set_exception(error)
 
-    builder: Any = StateGraph(dict)  # type: ignore[type-var]
+    builder: Any = StateGraph(dict)
     graph = builder.add_node("tool", node).add_edge(START, "tool").compile(InMemorySaver(), store=runtime.store)
     settings = {
         name: value for name, value in outer.get("configurable", {}).items() if _injected.is_users_setting(name)

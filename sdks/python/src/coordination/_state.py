@@ -81,7 +81,7 @@ class Snapshot:
             return found if found is root or is_no_data else None
 
         now = _members_of(root.value) or type(root.members)()
-        before = dict.fromkeys(root.members, _ABSENT) if isinstance(root.members, dict) else []
+        before: Members = dict.fromkeys(root.members, _ABSENT) if isinstance(root.members, dict) else []
         return [_Writer(kept).change(root, before, now)]
 
     def undo(self, values: Collection[object]) -> None:

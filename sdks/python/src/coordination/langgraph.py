@@ -62,7 +62,7 @@ class _Application:
         self._graph = graph
         self._state = state
         builder = getattr(graph, "builder", None)
-        self.is_chat = bool(builder) and MESSAGES in builder.schemas[builder.input_schema]
+        self.is_chat = builder is not None and MESSAGES in builder.schemas[builder.input_schema]
         found = list(reachable(graph, _is_framework))
         tools = [one for one in found if isinstance(one, BaseTool)]
         listed = adapter.tools.keys() - {one.name for one in tools}
@@ -101,7 +101,8 @@ class _Application:
             if snapshot.interrupts:
                 command = Command(resume={one.id: await questions.answer(one.value) for one in snapshot.interrupts})
             elif snapshot.next:
-                command = await _pass_breakpoint(snapshot, questions)
+                await _pass_breakpoint(snapshot, questions)
+                command = None
             else:
                 break
         if ctx.is_in_conversation:

@@ -17,7 +17,7 @@ from agents.tool_context import ToolContext
 from pydantic import ValidationError
 
 from ._adapter import Adapter, Execution, current_execution, declaration, error_of, recordable, stop
-from ._json import JsonObject, dump
+from ._json import Json, dump
 from ._own_code import reachable
 from ._scope import current_scope
 from ._tools import Declaration, names_in
@@ -277,7 +277,7 @@ def _is_framework(package: str) -> bool:
     return package == "agents"
 
 
-def _arguments(text: str | None) -> JsonObject | object:
+def _arguments(text: str | None) -> Json:
     try:
         return json.loads(text or "{}")
     except ValueError:

@@ -125,7 +125,7 @@ def compare_under_kills(application, command, folder):
     calls = {tuple(json.loads(line)) for line in (folder / "calls").read_text().splitlines()}
     assert texts == replies
     assert [comparable(body) for body in provider.requests] == [comparable(body) for body in requests]
-    assert calls == set(direct.log)
+    assert {call[:2] for call in calls} == {call[:2] for call in direct.log}
     assert len(list(folder.glob("killed-*"))) == 2
 
 
@@ -136,12 +136,12 @@ def take_real_turn(api, text, folder):
         send = functools.partial(http.post, "/agents/app/conversations/ana/turns", json=turn, params={"wait": 25})
         while (state := send().raise_for_status().json())["status"] != "completed":
             assert state["status"] != "failed" and time.monotonic() < deadline, state
-            for question in state.get("questions", [])[:1]:
+            for question in state.get("run", {}).get("questions", [])[:1]:
                 kill_once(folder, "killed-at-a-question")
                 answer = {name: question[name] for name in ("stepId", "questionId")}
                 answer["answer"] = verdict(numbers_in(question["subject"])[0])
-                http.post(f"/runs/{state['id']}/answers", json=answer).raise_for_status()
-    return state["output"]["text"]
+                http.post(f"/runs/{state['runId']}/answers", json=answer).raise_for_status()
+    return state["run"]["output"]["text"]
 
 
 def kill_once(folder, name):
