@@ -2,7 +2,6 @@
 
 import dataclasses
 import json
-from contextlib import nullcontext
 from typing import Any
 
 import agents
@@ -183,9 +182,9 @@ async def add(run: agents.RunContextWrapper[Cart], item: str) -> int:
 
 
 @pytest.mark.parametrize(
-    ("defaults", "item", "fails"), [("0.7", "tea", True), ("0.7", "", False), ("0.6", "tea", False)]
+    ("defaults", "item", "is_marked"), [("0.7", "tea", False), ("0.6", "", False), ("0.6", "tea", True)]
 )
-def test_a_tool_that_changes_the_context_of_its_run_stops_the_step(defaults: Any, item: str, fails: bool) -> None:
+def test_a_change_of_the_context_that_a_replay_loses_marks_the_run(defaults: Any, item: str, is_marked: bool) -> None:
     @agent("shop.v1")
     async def shop(job: Job, ctx: Context) -> None:
         inner = agents.Agent[Cart](name="shop", model=CLERK.model, tools=[agents.function_tool(ctx.tool(add, "pure"))])
@@ -193,11 +192,10 @@ def test_a_tool_that_changes_the_context_of_its_run_stops_the_step(defaults: Any
         await ctx.sleep(3600)
 
     script: list[Reply] = [ToolCall("add", {"item": item}), "Added."]
-    with (
-        TestHost([shop], defaults=defaults, models={"local": script}) as host,
-        pytest.raises(RunFailed, match="'add' has changed its framework's context") if fails else nullcontext(),
-    ):
-        host.run_to_end(host.submit(shop, Job()))
+    with TestHost([shop], defaults=defaults, models={"local": script}) as host:
+        host.run_to_end(run := host.submit(shop, Job()))
+
+        assert ("'add' has changed its framework's context" in str(host.warnings(run))) == is_marked
 
 
 def test_an_agent_that_repeats_a_tool_itself_must_say_what_it_means() -> None:

@@ -32,7 +32,7 @@ async def outcome_of_call(gateway: ScriptedGateway, **call: Any) -> Any:
     return ended
 
 
-def outcome_of(code: Any, **call: Any) -> Any:
+def outcome_of(code: Any, start: dict[str, Any] | None = None, **call: Any) -> Any:
     """Run an agent up to its first request, call that request's function, and return how the function ends."""
     outcomes = []
 
@@ -41,7 +41,7 @@ def outcome_of(code: Any, **call: Any) -> Any:
         await code(ctx)
 
     async def script(gateway: ScriptedGateway) -> None:
-        [request] = await gateway.start()
+        [request] = await gateway.start(**(start or {}))
         outcomes.append(await outcome_of_call(gateway, **call) | {"args": request["args"]})
 
     play(calling, script)
@@ -171,11 +171,11 @@ def test_a_partial_of_a_plain_function_is_a_tool_that_hides_its_bound_arguments(
 
 
 @pytest.mark.parametrize(("run", "recorded"), [(None, {"run": None}), (RunContextWrapper(object()), {})])
-def test_an_injected_argument_is_recorded_only_if_it_is_json(run: Any, recorded: Any) -> None:
+def test_under_the_defaults_06_an_injected_argument_is_recorded_if_it_is_json(run: Any, recorded: Any) -> None:
     async def lookup(run: RunContextWrapper[object] | None) -> bool:
         return run is None
 
-    ended = outcome_of(lambda ctx: ctx.tool(lookup, "pure")(run))
+    ended = outcome_of(lambda ctx: ctx.tool(lookup, "pure")(run), {"defaults": "0.6"})
 
     assert (ended["args"], ended["value"]) == (recorded, run is None)
 

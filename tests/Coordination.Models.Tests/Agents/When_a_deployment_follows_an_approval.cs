@@ -11,6 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Models.Tests.Agents;
 
+/// <summary>These steps have the defaults 0.6, under which every edit of the instructions asks the model again.</summary>
 [Trait("tier", "wide")]
 public sealed class When_a_deployment_follows_an_approval : IAsyncDisposable
 {
@@ -94,7 +95,7 @@ public sealed class When_a_deployment_follows_an_approval : IAsyncDisposable
     [InlineData("async", false, 2), InlineData("blocking", false, 1)]
     public async Task One_that_is_used_or_asked_again_is_not_reported(string how, bool isStrict, int questions)
     {
-        await using var host = await StartAsync(how, isStrict, defaults: isStrict ? TestDefaults.Newest : "0.5");
+        await using var host = await StartAsync(how, isStrict, defaults: isStrict ? "0.6" : "0.5");
 
         var end = await DeployAsync(host, how, "Pay kindly.", [.. Enumerable.Repeat(true, questions)]);
 
@@ -193,7 +194,7 @@ public sealed class When_a_deployment_follows_an_approval : IAsyncDisposable
         string how,
         bool isStrict = false,
         Action<IServiceCollection>? more = null,
-        string defaults = TestDefaults.Newest
+        string defaults = "0.6"
     ) =>
         Embedded.StartAsync(
             services =>

@@ -272,3 +272,19 @@ def test_in_a_worker_and_in_its_child_a_call_without_a_step_is_an_error():
             "outside its step" in subprocess.run([sys.executable, "-c", child], capture_output=True, text=True).stderr
         )
     assert subprocess.run([sys.executable, "-c", child]).returncode == 0
+
+
+def test_the_type_checker_accepts_a_literal_as_the_type_of_an_answer():
+    program = """
+from typing import Literal
+from coordination import Context
+
+async def choose(ctx: Context) -> None:
+    await ctx.ask("size", "Which size?", Literal["small", "large"])
+    await ctx.ask("note", "Any note?", str | None)
+"""
+    checked = subprocess.run(
+        [sys.executable, "-m", "mypy", "--strict", "--config-file=", "-c", program], capture_output=True
+    )
+
+    assert checked.returncode == 0, checked.stdout
