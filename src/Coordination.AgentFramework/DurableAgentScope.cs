@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Coordination.Workers;
 using Microsoft.Extensions.AI;
 
@@ -6,6 +7,8 @@ namespace Coordination.AgentFramework;
 /// <summary>What an application builds its agent on, for one attempt of a step.</summary>
 public sealed class DurableAgentScope
 {
+    private static readonly ConditionalWeakTable<object, DurableAgentScope> Owners = [];
+
     internal DurableAgentScope(DurableDefinition definition, IServiceProvider services, AgentContext context)
     {
         (Services, Context, Objects) = (services, context, new StateObjects(context));
@@ -45,10 +48,18 @@ public sealed class DurableAgentScope
     /// <param name="initial">A new object, which the builder has created.</param>
     /// <param name="name">Names its stored values, and must be unique in the agent; null: the name of its type.</param>
     /// <exception cref="ArgumentException">The name is taken.</exception>
+    /// <exception cref="PermanentFailure">An earlier call of the builder has passed the same object.</exception>
     public T State<T>(T initial, string? name = null)
         where T : class
     {
         ArgumentNullException.ThrowIfNull(initial);
+        if (Owners.GetValue(initial, _ => this) != this)
+        {
+            throw new PermanentFailure(
+                $"All conversations would share this {initial.GetType().Name}. Create it inside the builder, as in scope.State(new ...)."
+            );
+        }
+
         Objects.Add(name ?? initial.GetType().Name, initial);
         return initial;
     }

@@ -4,7 +4,7 @@
  */
 
 import * as framework from '@openai/agents'
-import { Agent, assistant, getClientToolSearchExecutor, getHandoff, OpenAIProvider, Runner } from '@openai/agents'
+import { Agent, assistant, getClientToolSearchExecutor, getHandoff, Handoff, OpenAIProvider, Runner } from '@openai/agents'
 import type { AgentInputItem, NonStreamRunOptions, RunConfig, RunState, Tool } from '@openai/agents'
 import { durableAgent, type DurableAgent, type Turn } from './adapters/durable.ts'
 import { argumentsIn, isAlwaysAsked, recorded, requireKnownInvoke } from './adapters/openai-tools.ts'
@@ -36,6 +36,7 @@ const REFUSED = {
 
 /** The agent of each tool that `asTool` has made since this module was loaded. */
 const sources = new WeakMap<object, AnyAgent>()
+const recordedHandoffs = new WeakSet<object>()
 
 /**
  * Returns an agent that runs this one, with its handoffs and its agents as tools. Its model calls and tools are recorded, its approvals
@@ -49,15 +50,49 @@ export function durable(name: string, agent: AnyAgent, options: OpenAIAgentsOpti
     throw new TypeError("Write durable('NAME.v1', agent, options), with an Agent of the @openai/agents that the SDK finds.")
   const { runOptions = {}, subAgents = [] } = options
   const inventory: Inventory = { tools: [], others: [], problems: [] }
-  for (const one of reachedFrom([agent, ...subAgents], true)) addTo(inventory, one)
+  const reached = reachedFrom([agent, ...subAgents], true)
+  for (const one of reached) addTo(inventory, one)
+  const handoffs = reached.flatMap(one => one.handoffs).filter(one => one instanceof Handoff)
+  for (const handoff of handoffs) {
+    const { properties = {} } = handoff.inputJsonSchema as { properties?: object }
+    inventory.tools.push({ name: handoff.toolName, parameters: Object.keys(properties), isAlwaysAsked: false })
+    recordCallback(handoff, reached)
+  }
   for (const [option, remedy] of Object.entries(REFUSED)) {
     if (Reflect.get(runOptions, option) !== undefined) inventory.problems.push(`runOptions has ${option}. ${remedy}`)
   }
-  return durableAgent<AgentInputItem>(name, options, {
-    inventory,
-    itemOf: item => (item.role === 'assistant' && typeof item.content === 'string' ? assistant(item.content) : (item as AgentInputItem)),
-    run: turn => runTurn(turn, agent, runOptions).catch(explain),
-  })
+  return durableAgent<AgentInputItem>(
+    name,
+    withReads(
+      options,
+      handoffs.map(one => one.toolName),
+    ),
+    {
+      inventory,
+      itemOf: item => (item.role === 'assistant' && typeof item.content === 'string' ? assistant(item.content) : (item as AgentInputItem)),
+      run: turn => runTurn(turn, agent, runOptions).catch(explain),
+    },
+  )
+}
+
+/** `onHandoff` may change the context, also by chance, so a handoff is a read unless it is listed otherwise. */
+function withReads(options: OpenAIAgentsOptions, handoffs: string[]): OpenAIAgentsOptions {
+  const { reads = [], effects = {}, unrecorded = [] } = options
+  const unlisted = handoffs.filter(name => !(name in effects) && !unrecorded.includes(name))
+  return Array.isArray(reads) ? { ...options, reads: [...reads, ...unlisted] } : options
+}
+
+function recordCallback(handoff: Handoff<any, any>, agents: readonly AnyAgent[]): void {
+  if (recordedHandoffs.has(handoff)) return
+  recordedHandoffs.add(handoff)
+  const invoke = handoff.onInvokeHandoff.bind(handoff)
+  handoff.onInvokeHandoff = async (context, input) => {
+    const step = steps.getStore()
+    if (!step?.isRecorded(handoff.toolName)) return invoke(context, input)
+    const call = async () => (await invoke(context, input)).name
+    const name = await step.call({ name: handoff.toolName }, argumentsIn(input), context.context, call)
+    return [handoff.agent, ...agents].find(one => one.name === name) ?? handoff.agent
+  }
 }
 
 async function runTurn(
@@ -68,6 +103,7 @@ async function runTurn(
   await requireKnownInvoke()
   const agents = byIdentity(reachedFrom([first], false))
   const [runner, current, options] = [new Runner(given), agents.get(agent!) ?? first, { ...given, context }]
+  if (agent && !agents.has(agent)) step.ctx.missing(`the conversation's agent '${agent}', which no longer exists`)
   async function streamed(input: Parameters<Runner['run']>[1]) {
     const result = await runner.run(current, input, { ...options, stream: true })
     for await (const event of result) {

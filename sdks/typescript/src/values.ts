@@ -19,6 +19,17 @@ export function record(value: unknown): unknown {
   return TAG in value ? { [TAG]: 'object', value: record(members) } : Object.fromEntries(members.map(([name, one]) => [name, record(one)]))
 }
 
+/** Tags the dates that `record` has left for JSON to write as strings. Returns undefined if there are none. */
+export function withDates(recorded: unknown): unknown {
+  let hasDate = false
+  const text = JSON.stringify(recorded, function (this: JsonObject, name, value: unknown) {
+    const own = this[name]
+    hasDate ||= own instanceof Date
+    return own instanceof Date ? { [TAG]: 'date', value: own.getTime() } : value
+  })
+  return hasDate ? JSON.parse(text) : undefined
+}
+
 /** Reads what `record` has written. */
 export function restore(written: unknown): unknown {
   if (typeof written !== 'object' || written === null) return written
@@ -29,6 +40,8 @@ export function restore(written: unknown): unknown {
       return BigInt(value as string)
     case 'number':
       return Number(value)
+    case 'date':
+      return new Date(value as number)
     case 'undefined':
       return undefined
     case 'bytes':

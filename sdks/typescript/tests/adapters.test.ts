@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { createOpenAI } from '@ai-sdk/openai'
-import { Agent, MemorySession, OpenAIChatCompletionsModel, run, type RunContext, setTracingDisabled, tool } from '@openai/agents'
+import { Agent, handoff, MemorySession, OpenAIChatCompletionsModel, run, type RunContext, setTracingDisabled, tool } from '@openai/agents'
 import { tool as aiTool, isStepCount, Output, ToolLoopAgent } from 'ai'
 import OpenAI from 'openai'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
@@ -355,4 +355,34 @@ const broken = scripted([['One moment.', call('find')], { status: 400, message: 
 
 test('a stream whose second model call fails does not complete with half a reply', async () => {
   await expect(broken.output()).rejects.toThrow('400')
+})
+
+const tickets: number[] = []
+const onHandoff = ({ context }: RunContext<any>) => void tickets.push((context.ticket = Math.random()))
+const billing = agentOf(toolOf('pay', (_, { context }: any) => `Ticket ${context.ticket}`, { needsApproval: true }))
+const handing = ofAgents(
+  [{ tool: 'billing', arguments: {} }, call('pay'), 'Done.'],
+  new Agent({ name: 'triage', model, handoffs: [handoff(billing, { onHandoff, toolNameOverride: 'billing' })] }),
+  { effects: { pay: 'irreversible' }, context: () => ({}) },
+)
+
+test('the callback of a handoff runs once, and a replay has its change', async () => {
+  const run = await handing.submit()
+  await approve(run)
+  await host.runToEnd(run)
+
+  expect(tickets).toHaveLength(1)
+  expect((await handing.requests()).at(-1)).toContain(`Ticket ${tickets[0]}`)
+})
+
+const clock = scripted([call('when'), 'Done.'], (name, more) => {
+  const toModelOutput = ({ output }: { output: { at: Date } }) => ({ type: 'text' as const, value: output.at.toUTCString() })
+  const tools = { when: aiTool({ inputSchema: Order, execute: () => ({ at: new Date(0) }), toModelOutput }) }
+  return durableAi(name, { model: aiModel, tools, stopWhen: isStepCount(5) }, { ...more, reads: ['when'] })
+})
+
+test("a date in a tool's result reaches the framework as a date", async () => {
+  await clock.output()
+
+  expect((await clock.requests()).at(-1)).toContain('Thu, 01 Jan 1970')
 })

@@ -41,6 +41,11 @@ internal sealed class ConversationRequests : IRequestHandler
         {
             case "history":
                 Change(context.Conversation.History, json.Count("keep"), json.Items("items"));
+                foreach (var callId in json.Items("items").SelectMany(HistoryItems.ResultIdsIn))
+                {
+                    context.Session.UnansweredCalls?.Shown(callId);
+                }
+
                 return true;
             case "interrupted":
                 var texts = new Queue<string>(json.Texts("texts"));

@@ -25,6 +25,20 @@ internal static class HistoryItems
         return new(role, [new TextContent(text)]) { AdditionalProperties = new() { [Property] = item.GetRawText() } };
     }
 
+    /// <summary>Returns the ids of the calls whose results an item has, in the formats of the providers and the frameworks.</summary>
+    public static IEnumerable<string> ResultIdsIn(JsonElement item) =>
+        from part in item.At("content").AsItems().Prepend(item)
+        let id = part.At("type").AsString() switch
+        {
+            "function_call_output" => part.At("call_id"),
+            "function_call_result" => part.At("callId"),
+            "tool-result" => part.At("toolCallId"),
+            "tool_result" => part.At("tool_use_id"),
+            _ => part.At("tool_call_id"),
+        }
+        where id.AsString() is not null
+        select id.AsString()!;
+
     /// <summary>
     /// Returns the message's item; null if the program does not see it. A message that the host or a .NET agent has written becomes a role with a text, which
     /// every format takes. A tool's result may be anybody's text, so it does not become the assistant's.

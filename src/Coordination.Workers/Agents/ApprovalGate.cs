@@ -48,7 +48,12 @@ internal sealed class ApprovalGate : IApprovalGate
 
     public async ValueTask<bool> IsNeededAsync(EffectIntent intent, AIFunctionArguments arguments)
     {
-        if ((predicate is null && !FollowsVerdict(intent.Request)) || questions.TakeGrant(function.Name, arguments))
+        if (predicate is null && !FollowsVerdict(intent.Request))
+        {
+            return SkipsQuestion(intent.Request, arguments) && !questions.TakeGrant(function.Name, arguments);
+        }
+
+        if (questions.TakeGrant(function.Name, arguments))
         {
             return false;
         }
@@ -108,11 +113,30 @@ internal sealed class ApprovalGate : IApprovalGate
         var scheduler = session.Scheduler;
         lock (scheduler.Gate)
         {
-            return scheduler.History.Named(RequestKind.Value, VerdictName) is [var first, ..]
-                && !scheduler
-                    .History.Named(call.Kind, call.Name)
-                    .TakeWhile(state => state.Number < first.Number)
-                    .Any(state => state.Request.Hash == call.Hash && scheduler.Current.Scope.Replay.Matcher.IsUnmatched(state));
+            return scheduler.History.Named(RequestKind.Value, VerdictName) is [var first, ..] && !IsRecordedBefore(call, first.Number);
         }
     }
+
+    /// <summary>Whether a framework has asked about this call in an earlier build, and no longer does. The person may have rejected it.</summary>
+    private bool SkipsQuestion(Request call, AIFunctionArguments arguments)
+    {
+        if (!session.Policy.HasHistory)
+        {
+            return false;
+        }
+
+        var (scheduler, id) = (session.Scheduler, questions.ApprovalIdOf(function.Name, arguments));
+        lock (scheduler.Gate)
+        {
+            return scheduler.History.Named(RequestKind.Question, id).FirstOrDefault(scheduler.Current.Scope.Replay.Matcher.IsUnmatched)
+                    is { } question
+                && !IsRecordedBefore(call, question.Number);
+        }
+    }
+
+    private bool IsRecordedBefore(Request call, int number) =>
+        session
+            .Scheduler.History.Named(call.Kind, call.Name)
+            .TakeWhile(state => state.Number < number)
+            .Any(state => state.Request.Hash == call.Hash && session.Scheduler.Current.Scope.Replay.Matcher.IsUnmatched(state));
 }

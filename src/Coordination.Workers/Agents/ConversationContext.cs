@@ -12,7 +12,7 @@ namespace Coordination.Workers;
 public sealed class ConversationContext
 {
     /// <summary>Names the state in the step's history.</summary>
-    private const string StateName = "conversation state";
+    private const string StateName = ChangedPrompts.ConversationState;
 
     private readonly TurnStart start;
     private readonly EffectSession session;

@@ -43,10 +43,12 @@ internal sealed partial class StepQuestions
     public bool TakeGrant(string tool, IDictionary<string, object?> arguments) =>
         !grants.IsEmpty && ToolCall.CurrentId is { } callId && grants.TryRemove((callId, ApprovalId(CallOf(tool, arguments))), out _);
 
+    public string ApprovalIdOf(string tool, IDictionary<string, object?> arguments) => ApprovalId(CallOf(tool, arguments));
+
     /// <summary>Whether the step has ever asked about an equal call.</summary>
     public bool WasAsked(string tool, IDictionary<string, object?> arguments)
     {
-        var id = ApprovalId(CallOf(tool, arguments));
+        var id = ApprovalIdOf(tool, arguments);
         lock (session!.Scheduler.Gate)
         {
             return answers.ContainsKey(id) || session.Scheduler.History.Named(RequestKind.Question, id).Count > 0;

@@ -201,7 +201,14 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
             added =>
                 MakesEveryCall
                     ? session.RepeatedCalls.AllocateAnother(added, first)
-                    : session.RepeatedCalls.Allocate(added, first, call, isApprovedAgain, isUndeclared: UndeclaredRepetition is not null),
+                    : session.RepeatedCalls.Allocate(
+                        added,
+                        first,
+                        call,
+                        isApprovedAgain,
+                        isUndeclared: UndeclaredRepetition is not null,
+                        changesState: IsRepeatable && ToolNotes.Of(arguments) is { IsStateful: true }
+                    ),
             async pending =>
             {
                 lock (session.Scheduler.Gate)

@@ -28,6 +28,22 @@ public sealed class The_state_of_a_durable_agent
     }
 
     [Fact]
+    public async Task That_all_conversations_would_share_is_refused()
+    {
+        List<string> seats = [];
+        await using var host = await StartAsync(scope =>
+        {
+            scope.State(seats);
+            return Agent(scope, Change, () => "");
+
+            static string Change(string query) => query;
+        });
+
+        (await host.RunAsync("view")).Detail.ShouldNotBeNull().ShouldContain("All conversations would share");
+        model.Requests.ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task Is_put_back_before_a_retry()
     {
         var tries = new Ledger();

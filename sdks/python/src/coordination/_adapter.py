@@ -1,15 +1,15 @@
 """What the adapters of all frameworks share: the classification of tools, and one execution of a step."""
 
 import inspect
-from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from . import _capture, _effects, _state, _thrown, _values
 from ._json import Json, JsonObject
-from ._own_code import declare_own
+from ._own_code import declare_own, mentions
 from ._scope import SCOPE, current_scope, end_step
-from ._tool_calls import Outcome, call_tool
+from ._tool_calls import Outcome, call_tool, current_key
 from ._tools import Declaration, known_to, names_in
 from ._unrecorded import AgentState
 from .adapters import DurableOptions, Effect
@@ -68,6 +68,15 @@ class Adapter:
                 )
         if faults:
             raise TypeError("\n".join([f"{self.contract} cannot be made durable:", *(f"* {one}" for one in faults)]))
+
+    def key_problems(self, name: str, reached: Iterable[object]) -> list[str]:
+        """A keyed tool is repeated after a crash, which is safe only if its target gets the key."""
+        if name not in self.tools or self.tools[name].tool["class"] != "keyed" or mentions(reached, current_key):
+            return []
+        return [
+            f"The keyed tool {name!r} never calls current_key(), so a crash could repeat its effect. "
+            "Pass that key to the target, or choose another effect class."
+        ]
 
     def knows(self, name: str) -> bool:
         return name in self.tools or name in self.unrecorded or name in names_in(None, "wrappedTools")

@@ -16,6 +16,8 @@ class Questions:
         self._asked = 0
         self.of_tools: dict[bytes, Json] = {}
         """The value of each interrupt that has ended a tool's call."""
+        self.commands: dict[bytes, str] = {}
+        """The message of each call that has returned a `Command`."""
 
     async def answer(self, value: Any) -> Any:
         """Return the value with which an interrupt resumes."""

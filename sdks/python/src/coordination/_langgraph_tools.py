@@ -7,9 +7,9 @@ import hashlib
 import traceback
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from contextvars import ContextVar
-from typing import Any
+from typing import Any, cast
 
-from langchain_core.messages import BaseMessage
+from langchain_core.messages import BaseMessage, ToolMessage
 from langchain_core.runnables import Runnable
 from langchain_core.runnables.config import var_child_runnable_config
 from langchain_core.tools import BaseTool, StructuredTool, ToolException
@@ -28,6 +28,7 @@ from ._tool_calls import Outcome, may_have_acted
 from .errors import PermanentFailure
 
 _POSITION = "coordination:message:"
+_NOT_REPEATED = "This call was not made again, because an equal one was made earlier. This is the earlier result:"
 
 _RUNNING_NODE: ContextVar[object] = ContextVar("coordination.running_node", default=None)
 
@@ -74,14 +75,18 @@ def _recording(run: Callable[..., Any], body: str) -> Callable[..., Any]:
             hidden |= set() if isinstance(tool.args_schema, dict) else given.keys() - tool.args.keys()
             arguments = {name: value for name, value in given.items() if name not in hidden}
             contexts = _injected.contexts_in(value for name, value in given.items() if name in hidden)
+            # A result with the call's id fits no other call, which the gateway knows of calls that get a context.
+            contexts += [{} for one in contexts if isinstance(one, str)]
             has_artifact = tool.response_format == "content_and_artifact"
 
             async def call(function: Callable[[], Awaitable[object]]) -> object:
                 async def recording() -> object:
-                    result = await function()
+                    if isinstance(result := await function(), Command):
+                        current_scope().notes["isCommand"] = True
                     return result if has_artifact or isinstance(result, Command) else recordable(result)
 
                 outcome = await _Call(execution, tool.name, arguments, contexts, recording).make()
+                outcome = _without_repeated_command(execution, encode([tool.name, dump(arguments)]), outcome)
                 return outcome.value if outcome.text is None else (outcome.text, None) if has_artifact else outcome.text
 
             return _calling(call, functools.partial(original, *args, **kwargs), tool.name, is_async=body == "_arun")
@@ -91,6 +96,18 @@ def _recording(run: Callable[..., Any], body: str) -> Callable[..., Any]:
         return run(copied, *args, **kwargs)
 
     return recording
+
+
+def _without_repeated_command(execution: Execution, call: bytes, outcome: Outcome) -> Outcome:
+    """A call that was not made again must not update the state again, so the model gets only the earlier message."""
+    results = cast("Questions", execution.framework).commands
+    if isinstance(outcome.value, Command) and (outcome.notes or {}).get("isCommand"):
+        update = outcome.value.update
+        messages = update.get("messages", ()) if isinstance(update, dict) else ()
+        results[call] = next((str(one.text) for one in reversed(messages) if isinstance(one, ToolMessage)), "")
+    elif isinstance(outcome.value, Command) or (call in results and "langgraph.types:Command" in (outcome.text or "")):
+        return Outcome(text=f"{_NOT_REPEATED} {results.get(call, '')}")
+    return outcome
 
 
 def record_node(name: str, node: Runnable[Any, Any]) -> None:

@@ -1,11 +1,12 @@
 """Tells the application's own code from its libraries, and finds the objects that this code can reach."""
 
+import dis
 import functools
 import gc
 import sys
 import sysconfig
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
 from types import CodeType, FunctionType, MappingProxyType, MethodType, ModuleType, SimpleNamespace
@@ -64,6 +65,14 @@ def reachable(root: object, is_framework: Callable[[str], bool]) -> Iterator[obj
                 found.append(other)
 
 
+def mentions(found: Iterable[object], function: Callable[..., object]) -> bool:
+    """Whether some objects are this function, or functions that name it."""
+    return any(
+        one is function or (isinstance(one, FunctionType) and function.__name__ in _names_in(one.__code__))
+        for one in found
+    )
+
+
 def _referents(value: object, is_framework: Callable[[str], bool]) -> list[object]:
     kind = type(value)
     if isinstance(value, FunctionType):
@@ -83,17 +92,20 @@ def _used_by(function: FunctionType) -> Iterator[object]:
     if not is_own(function.__globals__.get("__name__")):
         return
     yield from (function.__defaults__, function.__kwdefaults__)
-    names, namespaces = sorted(set(_names_in(function.__code__))), [function.__globals__]
+    namespaces = [function.__globals__]
     for namespace in namespaces:
-        for value in (namespace[name] for name in names if name in namespace):
+        names = _names_in(function.__code__, are_global=namespace is function.__globals__)
+        for value in (namespace[name] for name in sorted(set(names)) if name in namespace):
             if not isinstance(value, ModuleType):
                 yield value
             elif is_own(value.__name__) and not any(vars(value) is known for known in namespaces):
                 namespaces.append(vars(value))
 
 
-def _names_in(code: CodeType) -> Iterator[str]:
-    yield from code.co_names
+def _names_in(code: CodeType, *, are_global: bool = False) -> Iterator[str]:
+    """Yield the names of globals, and unless only those are wanted, of attributes."""
+    loaded = (one.argval for one in dis.get_instructions(code) if one.opname == "LOAD_GLOBAL")
+    yield from loaded if are_global else code.co_names
     for constant in code.co_consts:
         if isinstance(constant, CodeType):
-            yield from _names_in(constant)
+            yield from _names_in(constant, are_global=are_global)

@@ -69,11 +69,16 @@ class _Application:
         builders = (one for one in found if isinstance(one, StateGraph))
         nodes = [(name, node) for one in builders for name, node in one.nodes.items() if name in listed]
         self._unrecorded = {one.name for one in tools if _langgraph_tools.needs_no_record(one)} - adapter.tools.keys()
-        has_context = "context" in adapter.options.get("run_options", {})
+        bodies = [*((one.name, one) for one in tools), *nodes]
+        problems = [
+            fault for name, one in bodies for fault in adapter.key_problems(name, reachable(one, _is_framework))
+        ]
+        if "context" in adapter.options.get("run_options", {}):
+            problems.append("Pass the context in the option context, not in run_options.")
         adapter.check(
             {one.name: list(one.args) for one in tools if one.name not in self._unrecorded}
             | {name: adapter.tools[name].named_arguments for name, _ in nodes},
-            problems=["Pass the context in the option context, not in run_options."] if has_context else [],
+            problems=problems,
         )
         _langgraph_tools.install()
         for name, node in nodes:

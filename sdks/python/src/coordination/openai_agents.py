@@ -75,6 +75,8 @@ class _Application:
         remembered, ctx = await execution.remembered(), execution.ctx
         context = await execution.make_context(remembered)
         current = next((one for one in self._agents if one.name == remembered.get("agent")), self._first)
+        if remembered.get("agent", current.name) != current.name:
+            ctx.missing(f"the conversation's agent {remembered['agent']!r}, which no longer exists")
         history = ctx.conversation.history if ctx.is_in_conversation else []
         result = await _run(execution, current, [*history, {"role": "user", "content": given.prompt}], context=context)
         while result.interruptions:
@@ -116,6 +118,11 @@ class _Application:
         names = [one.name for one in self._agents]
         problems = [
             *filter(None, map(_problem_of, tools)),
+            *(
+                fault
+                for one in functions
+                for fault in self.adapter.key_problems(one.name, reachable(one, _is_framework))
+            ),
             *(f"Two agents are named {name!r}." for name in sorted(set(names)) if names.count(name) > 1),
             *(
                 f"Remove {name!r} from run_options: the adapter keeps the history and the context."

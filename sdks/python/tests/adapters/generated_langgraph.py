@@ -1,4 +1,4 @@
-"""Generates applications of LangGraph and LangChain that know nothing of Coordination."""
+"""Generates applications of LangGraph and LangChain, whose only use of Coordination is `current_key`."""
 
 import operator
 import random
@@ -16,6 +16,7 @@ from langgraph.graph import END, START, StateGraph
 from langgraph.prebuilt import InjectedState, ToolNode, ToolRuntime, tools_condition
 from langgraph.types import Command, interrupt
 
+from coordination import current_key
 from coordination.langgraph import durable
 
 
@@ -100,7 +101,7 @@ class Application:
             if not is_allowed(n):
                 return "Declined."
             runtime.context.seen.append(n % 100)
-            self.log.append((name, n, ""))
+            self.act(kind, (name, n, ""))
             return Command(
                 update={"total": n % 100, "messages": [ToolMessage("Added.", tool_call_id=runtime.tool_call_id)]}
             )
@@ -108,7 +109,7 @@ class Application:
         def blocking(n: int, note: str, state: Annotated[dict, InjectedState]) -> dict:
             if not is_allowed(n):
                 return {"declined": n}
-            self.log.append((name, n, f"{note} {len(state['messages'])}"))
+            self.act(kind, (name, n, f"{note} {len(state['messages'])}"))
             if n % 4 == 0 and kind != "pure":
                 raise ToolException(f"{n} is sold out.")
             return {"done": n}
@@ -116,6 +117,10 @@ class Application:
         made = tool(name, description="A tool.")(self.chance.choice([updating, blocking]))
         made.metadata, made.handle_tool_error = {"asks": self.chance.random() < 0.4}, True
         return made
+
+    def act(self, kind, call):
+        assert kind != "keyed" or current_key()
+        self.log.append(call)
 
     def durable(self, contract):
         return durable(

@@ -1,4 +1,4 @@
-"""Generates applications of OpenAI Agents that know nothing of Coordination."""
+"""Generates applications of OpenAI Agents, whose only use of Coordination is `current_key`."""
 
 import asyncio
 import json
@@ -10,6 +10,7 @@ from differential import verdict
 from openai import AsyncOpenAI
 from pydantic import BaseModel
 
+from coordination import current_key
 from coordination.openai_agents import durable
 
 agents.set_tracing_disabled(True)
@@ -74,12 +75,12 @@ class Application:
         async def stateful(run: agents.RunContextWrapper[Cart], n: int) -> str:
             for change in changes:
                 change(run.context, n)
-            self.log.append((name, n, str(run.context)))
+            self.act(kind, (name, n, str(run.context)))
             await asyncio.sleep(0)
             return f"Done {n}."
 
         def blocking(n: int, note: str) -> Line:
-            self.log.append((name, n, note))
+            self.act(kind, (name, n, note))
             return Line(n=n)
 
         async def if_even(run, arguments, call_id):
@@ -88,6 +89,10 @@ class Application:
         function = self.chance.choice([stateful, stateful, blocking])
         approval = self.chance.choice([False, False, True, if_even])
         return agents.function_tool(function, name_override=name, needs_approval=approval)
+
+    def act(self, kind, call):
+        assert kind != "keyed" or current_key()
+        self.log.append(call)
 
     def durable(self, contract):
         reads = [name for name, kind in self.classes.items() if kind == "pure"]

@@ -8,12 +8,14 @@ from differential import compare_under_kills, compare_under_suspensions
 from generated_langgraph import Application
 from langchain.agents import create_agent
 from langchain.agents.structured_output import ToolStrategy
+from langchain_core.messages import ToolMessage
+from langchain_core.tools import InjectedToolCallId
 from langchain_core.tools import tool as make_tool
 from langchain_openai import ChatOpenAI
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.prebuilt import InjectedState, ToolNode, tools_condition
-from langgraph.types import Send, interrupt
+from langgraph.types import Command, Send, interrupt
 from provider import Provider
 from pydantic import BaseModel
 
@@ -142,6 +144,37 @@ def test_a_node_that_acts_by_itself_is_listed_like_a_tool(stream):
         host.answer(run, "interrupt-2", "yes")
 
         assert (host.run_to_end(run)["notes"], paid) == (["Payment 1", "yes"], [["tea"]])
+
+
+@pytest.mark.parametrize(
+    ("options", "calls"), [({"reads": ["add"]}, 3), ({"effects": {"add": {"scope": ["item"]}}}, 1)]
+)
+def test_equal_calls_that_return_a_command_update_the_state_as_often_as_they_are_made(options, calls):
+    made = []
+
+    @make_tool
+    def add(item: str, call: Annotated[str, InjectedToolCallId]) -> Command:
+        """Add an item."""
+        made.append(item)
+        return Command(update={"messages": [ToolMessage("Added.", tool_call_id=call)]})
+
+    desk, bell = durable("desk.v1", loop_of(add), **options), ToolCall("add", {"item": "bell"})
+    with TestHost([desk], models={"openai": [[bell, bell], bell, "Done."]}) as host:
+        host.run_to_end(host.submit(desk, Prompt(prompt="Three bells.")))
+        told = [one["content"] for one in host.model_requests("openai")[-1]["messages"] if one["role"] == "tool"]
+
+    assert (len(made), told.count("Added."), all(text.endswith("Added.") for text in told)) == (calls, calls, True)
+
+
+@make_tool
+def strip() -> None:
+    """Belong to no agent."""
+
+
+def test_a_method_that_has_the_name_of_another_agents_tool_is_no_tool():
+    trim = make_tool("trim", description="Trim.")(lambda text: text.strip())
+
+    assert durable("desk.v1", loop_of(trim), reads=["trim"]).contract.name == "desk.v1"
 
 
 def test_a_structured_response_is_the_output_and_needs_no_entry():

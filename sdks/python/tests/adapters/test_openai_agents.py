@@ -95,7 +95,13 @@ def test_every_tool_that_lacks_a_classification_or_a_scope_is_named_at_the_start
         durable("desk.v1", first, reads=["chang_seat"], effects={"mail": "keyed"}, run_options={"session": object()})
 
     assert "Say what 'cancel', 'change_seat', 'check' does" in str(refusal.value)
-    for part in ("the name 'chang_seat'", "'mail' needs a scope", "LocalShellTool", "Remove 'session'"):
+    for part in (
+        "the name 'chang_seat'",
+        "'mail' needs a scope",
+        "'mail' never calls current_key",
+        "LocalShellTool",
+        "Remove 'session'",
+    ):
         assert part in str(refusal.value)
 
 
@@ -208,3 +214,67 @@ def test_an_adapter_changes_the_defaults_of_no_other_agent(defaults, monkeypatch
     served = [durable("desk.v1", agents.Agent("clerk")), other]
     with pytest.raises(TypeError, match=r"needs the defaults 0\.7"), TestHost(served, defaults=defaults):
         pass
+
+
+@pytest.mark.parametrize("answer", [False, True])
+def test_a_call_whose_question_is_open_still_needs_a_person_after_a_deployment_has_relaxed_the_approval(answer):
+    limit, paid = [10], []
+
+    async def is_large(run, arguments, call_id):
+        return arguments["usd"] > limit[0]
+
+    @agents.function_tool(needs_approval=is_large)
+    def refund(usd: int) -> str:
+        paid.append(usd)
+        return "Paid."
+
+    desk = durable("desk.v1", agents.Agent("clerk", tools=[refund]), effects={"refund": {"scope": ["usd"]}})
+    with TestHost([desk], models={"openai": [ToolCall("refund", {"usd": 50}), "Done."]}, replay=False) as host:
+        [question] = host.questions(run := host.submit(desk, Prompt(prompt="Refund me.")))
+        limit[0] = 100
+        host.answer(run, question.id, answer)
+        [again] = host.questions(run)
+        assert paid == []
+        host.answer(run, again.id, answer)
+
+        assert (host.run_to_end(run).text, paid) == ("Done.", [50] if answer else [])
+
+
+def test_a_turn_that_ends_with_a_tool_has_that_call_once_in_its_history():
+    clerk = agents.Agent("clerk", tools=[change_seat], tool_use_behavior="stop_on_first_tool")
+    desk = durable("desk.v1", clerk, effects={"change_seat": "idempotent"}, context=Booking)
+    with TestHost([desk], models={"openai": [ToolCall("change_seat", {"seat": "23A"}), "Welcome."]}) as host:
+        for text in ("A window.", "Thanks."):
+            host.run_to_end(host.turn(desk, "ana", Prompt(prompt=text)))
+        history = host.model_requests("openai")[-1]["input"]
+
+    assert [item.get("role") or item["type"] for item in history] == [
+        "user",
+        "function_call",
+        "function_call_output",
+        "user",
+    ]
+
+
+def test_a_turn_says_that_its_agent_no_longer_exists():
+    triage = airline()
+    desk = durable("desk.v1", triage, effects={"change_seat": "idempotent", "cancel": "irreversible"}, context=Booking)
+    seats = asyncio.run(triage.handoffs[0].on_invoke_handoff(agents.RunContextWrapper(Booking()), None))
+    with TestHost([desk], models={"openai": [ToolCall("seats"), "Which seat?", "Hello."]}, replay=False) as host:
+        host.run_to_end(host.turn(desk, "ana", Prompt(prompt="A seat.")))
+        seats.name = "renamed"
+        host.run_to_end(second := host.turn(desk, "ana", Prompt(prompt="23A.")))
+
+        assert "'seats', which no longer exists" in str(host.warnings(second))
+
+
+def test_a_reworded_prompt_that_names_a_member_of_the_context_does_not_hold_a_waiting_turn():
+    refund = agents.function_tool(lambda order: "Paid.", name_override="refund", needs_approval=True, strict_mode=False)
+    clerk = agents.Agent("clerk", instructions="Help with a seat.", tools=[refund])
+    desk = durable("desk.v1", clerk, effects={"refund": "irreversible"}, context=Booking)
+    with TestHost([desk], models={"openai": [ToolCall("refund", {"order": 7}), "Done."]}, replay=False) as host:
+        [question] = host.questions(run := host.turn(desk, "ana", Prompt(prompt="Refund me.")))
+        clerk.instructions = "Help kindly with a seat."
+        host.answer(run, question.id, True)
+
+        assert host.run_to_end(run).text == "Done."

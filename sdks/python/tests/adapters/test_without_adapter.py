@@ -68,7 +68,7 @@ async def add(run: agents.RunContextWrapper[Cart], item: str) -> str:
 def test_a_replay_has_what_parallel_tools_have_changed_in_the_context():
     shop = shop_with(add, "idempotent")
 
-    assert output_of(shop, adding("tea", "jam"), suspend_at_every_call=True) == ["tea", "jam"]
+    assert output_of(shop, adding("tea", "tea", "jam"), suspend_at_every_call=True) == ["tea", "tea", "jam"]
 
 
 def test_a_retry_begins_with_the_context_of_the_first_try_and_a_certain_failure_keeps_its_change():

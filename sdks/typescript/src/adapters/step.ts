@@ -6,7 +6,7 @@ import { argumentsOf } from '../effects.ts'
 import { fromWire } from '../failures.ts'
 import { currentFlow, currentScope } from '../scope.ts'
 import { namesIn, toolRequester } from '../tools.ts'
-import { record, restore } from '../values.ts'
+import { record, restore, withDates } from '../values.ts'
 import type { Declarations, DurableOptions } from './options.ts'
 
 /** The function of a framework's tool. `answer` names what the framework gets instead of an error that the function then throws. */
@@ -60,6 +60,8 @@ export class AdaptedStep {
         const result = await code({ signal, answer })
         // A recorded result cannot be undefined, which a framework writes differently from null.
         if (result === undefined) answer(result)
+        const dated = datedOutput(result)
+        if (dated) notes.output = dated
         return result
       },
     ).catch(endScope)
@@ -90,6 +92,15 @@ export class AdaptedStep {
   #requester(name: string, timeoutMs?: number) {
     const { effectClass, terms, isAlwaysAsked } = this.#declarations.get(name)!
     return toolRequester<any>(name, effectClass, { timeoutMs, ...terms }, this.#start, isAlwaysAsked)
+  }
+}
+
+/** A framework gets a function's dates as dates. A result that cannot be written is reported when it is recorded. */
+function datedOutput(result: unknown): unknown {
+  try {
+    return withDates(record([result]))
+  } catch {
+    return undefined
   }
 }
 

@@ -18,8 +18,15 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
     private readonly Dictionary<(object Conversation, int Iteration, string Key), Request> ofAnswers = [];
     private readonly Dictionary<string, int> repetitions = new(StringComparer.Ordinal);
 
-    /// <summary>Adds the key to a new request.</summary>
-    public Request Allocate(Request request, EffectIntent first, FunctionInvocationContext? call, bool isApprovedAgain, bool isUndeclared)
+    /// <summary>Adds the key to a new request. With <paramref name="changesState"/>, equal calls of one answer count like those of two.</summary>
+    public Request Allocate(
+        Request request,
+        EffectIntent first,
+        FunctionInvocationContext? call,
+        bool isApprovedAgain,
+        bool isUndeclared,
+        bool changesState = false
+    )
     {
         request = request with { Value = first.ArgsHash };
         if (call is null)
@@ -27,7 +34,7 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
             return request with { Key = session.Repeats(first.Tool) ? KeyOf(first, Count(first)) : first.Key };
         }
 
-        var twin = ofAnswers.GetValueOrDefault((call.Messages, call.Iteration, first.Key));
+        var twin = changesState ? null : ofAnswers.GetValueOrDefault((call.Messages, call.Iteration, first.Key));
         if (
             !isApprovedAgain
             && twin is not null

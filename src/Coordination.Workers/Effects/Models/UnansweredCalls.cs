@@ -22,6 +22,15 @@ internal sealed class UnansweredCalls
         }
     }
 
+    /// <summary>Notes that a program's history has the result of this call, in a format of its own.</summary>
+    public void Shown(string callId)
+    {
+        lock (gate)
+        {
+            calls.RemoveAll(call => call.CallId == callId);
+        }
+    }
+
     /// <summary>Notes a model's response. A provider that stores the conversation has seen the results that the prompt lacks.</summary>
     public void Note(IList<ChatMessage> prompt, ChatOptions? options, ChatResponse response)
     {

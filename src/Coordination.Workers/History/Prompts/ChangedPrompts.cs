@@ -12,6 +12,9 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class ChangedPrompts(StepScheduler step, RecordedResults results)
 {
+    /// <summary>The name under which a conversation's state is changed like a shared record.</summary>
+    public const string ConversationState = "conversation state";
+
     private readonly List<KeptAnswer> kept = [];
 
     /// <summary>For the key of each value that a kept answer was not about, the first such answer.</summary>
@@ -217,6 +220,8 @@ internal sealed class ChangedPrompts(StepScheduler step, RecordedResults results
         var ofInstructions =
             from answer in kept
             where answer.IsReworded && use?.Kind != RequestKind.Question
+            // A conversation's state is written whole, with the names of its members and all that earlier turns and tools have left.
+            where !(use is { Kind: RequestKind.RecordChange, Name: ConversationState } && CallsTool(answer.Recorded))
             let instructions = string.Join('\n', answer.NewInstructions)
             // A verdict names nothing, so any value of an act may stand for another payee.
             let suspectsAll = use is { IsAct: true } && !CallsTool(answer.Recorded)
