@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Coordination.Testing;
 using Coordination.Testing.Providers;
 using Coordination.Workers;
 using Coordination.Workers.Tests;
