@@ -1,8 +1,10 @@
 // The cases of `durable` that the generated agents in differential/ do not have.
 
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { runInNewContext } from 'node:vm'
 import { createOpenAI } from '@ai-sdk/openai'
 import { Agent, handoff, MemorySession, OpenAIChatCompletionsModel, run, type RunContext, setTracingDisabled, tool } from '@openai/agents'
 import { tool as aiTool, isStepCount, Output, ToolLoopAgent } from 'ai'
@@ -385,4 +387,19 @@ test("a date in a tool's result reaches the framework as a date", async () => {
   await clock.output()
 
   expect((await clock.requests()).at(-1)).toContain('Thu, 01 Jan 1970')
+})
+
+test.each(['openai-agents', 'ai'])('the diff of the manual for %s serves the agent', async framework => {
+  const page = readFileSync(new URL('../../../docs/guides/existing-agent.md', import.meta.url), 'utf8')
+  const diff = page.split('```diff').find(block => block.split('```')[0]!.includes(`'coordination-agents/${framework}'`))!
+  const added = diff.split('```')[0]!.match(/(?<=^\+)(?!import).*/gm)!
+  const names = ['faq', 'changeSeat', 'refund']
+  const tools = Object.fromEntries(names.map(name => [name, aiTool({ inputSchema: Order, execute: () => 'Done.' })]))
+  const serve = vi.fn()
+  const application = { triage: agentOf(...names.map(name => toolOf(name))), clerk: { model: aiModel, tools }, newBooking: () => ({}) }
+
+  const code = `(async () => { ${added.join(';').replace(' as const', '')} })()`
+  await runInNewContext(code, { ...application, serve, durable: framework === 'ai' ? durableAi : durable })
+
+  expect(serve).toHaveBeenCalledExactlyOnceWith([expect.anything()], { defaults: '0.7' })
 })

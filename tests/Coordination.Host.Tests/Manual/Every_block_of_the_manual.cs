@@ -34,6 +34,7 @@ public sealed partial class Every_block_of_the_manual
         "xml",
         "yaml",
         "dockerfile",
+        "diff",
         "text",
         "mermaid",
         "pem",

@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Models.Tests.Durable;
 
-[Trait("tier", "wide")]
+[Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class A_durable_agent
 {
     private readonly RequestModel model = RequestModel.Obeying();

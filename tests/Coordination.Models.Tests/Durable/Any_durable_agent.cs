@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Models.Tests.Durable;
 
 /// <summary>Runs random applications of Agent Framework directly and through <c>AddDurableAgent</c>. COORDINATION_PROGRAMS raises their number.</summary>
-[Trait("tier", "wide"), Trait("kind", "counterexample")]
+[Trait("tier", "ci"), Trait("tier", "wide"), Trait("kind", "counterexample")]
 public sealed class Any_durable_agent
 {
     private const int LeastPrograms = 12;

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Models.Tests.Durable;
 
-[Trait("tier", "wide")]
+[Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class The_state_of_a_durable_agent
 {
     private readonly RequestModel model = RequestModel.Obeying();

@@ -3,6 +3,7 @@
 import operator
 from typing import Annotated, TypedDict
 
+import page
 import pytest
 from differential import compare_under_kills, compare_under_suspensions
 from generated_langgraph import Application
@@ -242,3 +243,9 @@ def test_without_an_adapter_an_interrupt_is_refused_by_name_and_is_no_unknown_ou
         pytest.raises(RunFailed, match="'send' has raised LangGraph's GraphInterrupt"),
     ):
         host.run_to_end(host.submit(clerk, Prompt(prompt="Send.")))
+
+
+def test_the_diff_of_the_manual_serves_the_graph(monkeypatch):
+    [desk] = page.served_by("coordination.langgraph", monkeypatch, graph=create_agent(MODEL, page.TOOLS))
+    with TestHost([desk], models={"openai": [ToolCall("refund", {"order": 7}), "Done."]}) as host:
+        assert host.run_to_end(host.submit(desk, Prompt(prompt="Refund me."))).text == "Done."

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from datetime import date
 
 import agents
+import page
 import pytest
 from differential import compare_under_kills, compare_under_suspensions
 from generated_openai_agents import Application
@@ -278,3 +279,10 @@ def test_a_reworded_prompt_that_names_a_member_of_the_context_does_not_hold_a_wa
         host.answer(run, question.id, True)
 
         assert host.run_to_end(run).text == "Done."
+
+
+def test_the_diff_of_the_manual_serves_the_agent(monkeypatch):
+    triage = agents.Agent("triage", tools=[agents.function_tool(one) for one in page.TOOLS])
+    [desk] = page.served_by("coordination.openai_agents", monkeypatch, triage=triage, Booking=Booking)
+    with TestHost([desk], models={"openai": [ToolCall("refund", {"order": 7}), "Done."]}) as host:
+        assert host.run_to_end(host.submit(desk, Prompt(prompt="Refund me."))).text == "Done."
