@@ -39,13 +39,17 @@ def numbers_in(value):
 
 def compare_under_suspensions(application, *, suspends):
     """A suspension at every call takes quadratic time, so a quarter of the applications get one."""
-    seeds = [seed for seed in range(FIRST, FIRST + PROGRAMS) if (seed % 4 == 1) == suspends]
     with Provider(by_chance) as provider:
-        direct = [application(seed, provider.url) for seed in seeds]
-        replies, requests, answers = [], [], []
-        for one in direct:
-            before = len(provider.requests)
-            replies.append(asyncio.run(one.run_directly()))
+        seeds, direct, replies, requests, answers = [], [], [], [], []
+        for seed in (seed for seed in range(FIRST, FIRST + PROGRAMS) if (seed % 4 == 1) == suspends):
+            one, before = application(seed, provider.url), len(provider.requests)
+            texts = asyncio.run(one.run_directly())
+            if has_repeats(one.log):
+                del provider.requests[before:], provider.replies[before:]
+                continue
+            seeds.append(seed)
+            direct.append(one)
+            replies.append(texts)
             requests.append([comparable(body) for body in provider.requests[before:]])
             answers.append(provider.replies[before:])
         ported = [application(seed, provider.url) for seed in seeds]
@@ -59,12 +63,14 @@ def compare_under_suspensions(application, *, suspends):
 
             sent = [comparable(body) for body in host.model_requests("local")[before:]]
             assert_same(sent, requests[index], seed)
-            # After an interrupt, LangGraph by itself repeats a call that was running beside it.
-            assert_same(
-                sorted(ported[index].log), sorted({call[:2]: call for call in direct[index].log[::-1]}.values()), seed
-            )
+            assert_same(sorted(ported[index].log), sorted(direct[index].log), seed)
             assert_same(texts, replies[index], seed)
     assert any(one.log for one in direct)
+
+
+def has_repeats(log):
+    """After an interrupt, LangGraph by itself repeats a call that was running beside it. Such a run is no oracle."""
+    return len({call[:2] for call in log}) < len(log)
 
 
 def assert_same(ported, direct, seed):
@@ -78,7 +84,9 @@ def assert_same(ported, direct, seed):
 def crashes(seed, log, answers):
     """A crash also interrupts the other calls of its answer, which would then rightly be repeated or in doubt."""
     parallel = {call.name for calls in answers if isinstance(calls, list) and len(calls) > 1 for call in calls}
-    names = sorted({name for name, *_ in log} - parallel)
+    # A call that refuses when it is repeated after a crash is in doubt too.
+    refusing = {name for name, n, _ in log if n % 4 == 0}
+    names = sorted({name for name, *_ in log} - parallel - refusing)
     return random.Random(seed).sample(names, min(len(names), 1))
 
 
@@ -105,7 +113,8 @@ def compare_under_kills(application, command, folder):
         for seed in itertools.count():
             direct, provider.requests = application(seed, provider.url), []
             replies = asyncio.run(direct.run_directly())
-            if len(replies) > 1 and direct.questions and any(name.endswith("keyed") for name, *_ in direct.log):
+            has_keyed = any(name.endswith("keyed") for name, *_ in direct.log)
+            if len(replies) > 1 and direct.questions and has_keyed:
                 break
         requests, provider.requests = provider.requests, []
         program = f"import differential, {application.__module__} as m; differential.serve_mortal(m, {seed})"
