@@ -72,7 +72,7 @@ internal sealed class RecordedNotes(StepJournal journal)
         };
     }
 
-    /// <summary>Whether the call's outcome is a person's word, so that no function has ended with it.</summary>
+    /// <summary>Whether a person has resolved the call, so that its function has recorded no notes with the outcome.</summary>
     public bool IsResolved(string key) => resolved.ContainsKey(key);
 
     /// <summary>Returns the notes for a request that has got its outcome; null if it has none.</summary>
