@@ -20,6 +20,9 @@ internal sealed class AgentRun(AIAgent agent, AgentSession session, AgentContext
     /// <summary>Whether a stream has yielded anything.</summary>
     public bool HasBegun { get; private set; }
 
+    /// <summary>The name of the agent that has streamed the last text.</summary>
+    public string? Author => updates.FindLast(update => update.Text.Length > 0)?.AuthorName;
+
     /// <summary>A hosted agent has no code of its own that could handle a failure.</summary>
     public static void EndAtFailures(AgentContext context)
     {

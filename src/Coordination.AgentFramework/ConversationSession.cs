@@ -17,6 +17,9 @@ internal sealed class ConversationSession(AIAgent agent, ConversationContext con
     /// <summary>The session of the previous turn, without its messages.</summary>
     public JsonElement? Stored => SessionMembers.Join(inState, conversation.Notes.Session);
 
+    /// <summary>The agent that has written a workflow's answer. An agent takes a reply with another name, or none, for the user's.</summary>
+    public string? Author { get; set; }
+
     /// <summary>Null if the agent stores its messages elsewhere.</summary>
     private InMemoryChatHistoryProvider? Provider =>
         agent.GetService<ChatClientAgent>()?.ChatHistoryProvider as InMemoryChatHistoryProvider;
@@ -59,7 +62,7 @@ internal sealed class ConversationSession(AIAgent agent, ConversationContext con
         if (AgentRunOutput.IsWorkflow(session))
         {
             conversation.History.Add(prompt);
-            conversation.History.Add(new ChatMessage(ChatRole.Assistant, answer));
+            conversation.History.Add(new ChatMessage(ChatRole.Assistant, answer) { AuthorName = Author });
             return empty;
         }
 

@@ -11,8 +11,8 @@ public sealed class DurableAgentOptions
     public IReadOnlyList<string> Reads { get; set; } = [];
 
     /// <summary>
-    /// The tools that act, as in <c>[new("seat", EffectClass.Idempotent), new("refund") { Scope = ["order"] }]</c>. A keyed or irreversible tool with
-    /// parameters needs a scope, unless each of its calls needs approval.
+    /// The tools that act, as in <c>[new("seat", EffectClass.Idempotent), new("refund") { Scope = ["order"] }]</c>. A keyed or irreversible tool needs
+    /// a scope, <see cref="EffectTool.EveryCall"/> or <see cref="EffectTool.Once"/>, unless each of its calls needs approval.
     /// </summary>
     public IReadOnlyList<EffectTool> Effects { get; set; } = [];
 

@@ -30,6 +30,7 @@ internal sealed class DurableStep(IServiceProvider services) : IAgent<DurableAge
         var parts = new AgentParts(agent, scope.Objects.Values, Definition.Walk, Definition.Shared);
         scope.Tools.Begin(parts.Objects);
         var (prompt, session) = (new ChatMessage(ChatRole.User, input.Prompt), await agent.CreateSessionAsync(cancellationToken));
+        AgentRun? run = null;
         var text = context.IsInConversation ? await TakeTurnAsync() : await RunOf(session).AnswerAsync([prompt], cancellationToken);
         scope.Tools.End();
         scope.Objects.Save();
@@ -37,7 +38,8 @@ internal sealed class DurableStep(IServiceProvider services) : IAgent<DurableAge
         var isJson = agent.GetService<ChatOptions>()?.ResponseFormat is ChatResponseFormatJson;
         return new(text) { Output = isJson ? UntrustedJson.Parse(Encoding.UTF8.GetBytes(text)) : null };
 
-        AgentRun RunOf(AgentSession current) => new(agent, current, context, Definition.Streams ? "text" : null) { AsksForInput = true };
+        AgentRun RunOf(AgentSession current) =>
+            run = new(agent, current, context, Definition.Streams ? "text" : null) { AsksForInput = true };
 
         async Task<string> TakeTurnAsync()
         {
@@ -48,10 +50,12 @@ internal sealed class DurableStep(IServiceProvider services) : IAgent<DurableAge
                 session = await agent.DeserializeSessionAsync(stored, cancellationToken: cancellationToken);
             }
 
+            scope.Tools.BeginTurn(session);
             var messages = conversation.Begin(session, prompt);
             var answer = isWorkflow
                 ? await new WorkflowTurn(agent, parts.Agents, context).AnswerAsync(session, messages, RunOf, cancellationToken)
                 : await RunOf(session).AnswerAsync(messages, cancellationToken);
+            conversation.Author = run!.Author;
             await conversation.EndAsync(session, prompt, answer, cancellationToken);
             return answer;
         }

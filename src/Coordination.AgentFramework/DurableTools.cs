@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
+using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Workers;
 using Microsoft.Agents.AI;
@@ -40,6 +41,9 @@ internal sealed class DurableTools(DurableDefinition definition, AgentContext co
         state = new ToolState(definition.Walk, definition.Shared, built, objects, context.IsInConversation);
         changeOfProviders = context.IsInConversation ? state.WatchProviders() : null;
     }
+
+    /// <inheritdoc cref="ToolState.BeginTurn"/>
+    public void BeginTurn(AgentSession session) => state!.BeginTurn(session, context.Conversation.State<JsonElement?>().Value);
 
     /// <exception cref="PermanentFailure">A tool has bypassed the journal, or the next turn would lack state.</exception>
     public void End()
@@ -246,7 +250,7 @@ internal sealed class DurableTools(DurableDefinition definition, AgentContext co
             call.Function,
             async token =>
             {
-                var takeChanges = state!.Watch(call.Function, isRecorded: true);
+                var takeChanges = state!.Watch(call.Function, isRecorded: true, acts: tool.Class != EffectClass.Pure);
                 try
                 {
                     return await invoke(call, token);

@@ -66,11 +66,17 @@ internal sealed class ToolClasses(DurableAgentOptions options)
         return functions.Select(FaultOf).OfType<string>().Concat(unlisted.Count == 0 ? [] : [Unlisted(unlisted)]).Distinct();
     }
 
+    private static string Unscoped(string tool, string parameters) =>
+        parameters.Length == 0
+            ? $"The tool '{tool}' needs EveryCall = true if each call is an effect of its own, or Once = true for one effect in each run or turn."
+            : $"The tool '{tool}' needs a Scope: those of its parameters ({parameters}) that say which effect a call is. "
+                + "If each call is an effect of its own, set EveryCall = true.";
+
     private static string? FaultOf(EffectTool tool)
     {
         try
         {
-            return tool.Checked() is { Class: EffectClass.Probed } or { VerifiedWithin: not null } or { Tier: not null }
+            return tool.CheckedAsTool() is { Class: EffectClass.Probed } or { VerifiedWithin: not null } or { Tier: not null }
                 ? $"The tool '{tool.Name}' needs a probe or a decision. List it in Unrecorded, and call Effect of the scope's Context inside it."
                 : null;
         }
@@ -94,10 +100,8 @@ internal sealed class ToolClasses(DurableAgentOptions options)
         : function.JsonSchema.At("properties") is not { ValueKind: JsonValueKind.Object } parameters ? null
         : tool.Scope.FirstOrDefault(path => !ToolArguments.IsOffered(function, path.Split('.')[0])) is { } unknown
             ? $"The scope of the tool '{tool.Name}' names '{unknown}', which is none of its parameters."
-        : tool is { Class: EffectClass.Keyed or EffectClass.Irreversible, IsUnscoped: true }
-        && ToolScopes.HasParameters(function.JsonSchema)
-        && !ToolLoop.NeedsApproval(function)
-            ? $"The tool '{tool.Name}' needs a Scope: those of its parameters ({string.Join(", ", parameters.EnumerateObject().Select(one => one.Name))}) that say which effect a call is."
+        : tool is { Class: EffectClass.Keyed or EffectClass.Irreversible, IsUnscoped: true } && !ToolLoop.NeedsApproval(function)
+            ? Unscoped(tool.Name, string.Join(", ", parameters.EnumerateObject().Select(one => one.Name)))
         : ToolArguments.GuardFault(function, tool) is { } fault ? $"Effect tool '{tool.Name}': {fault}."
         : null;
 }

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Coordination.Workers;
 
@@ -22,8 +23,12 @@ internal sealed class StateObjects(AgentContext context)
 
     public IEnumerable<object> Values => first.Values.Select(one => one.Value);
 
-    private Dictionary<string, Entry> Stored =>
-        field ??= (context.IsInConversation ? context.Conversation.State<Saved>().Value?.Objects : null) ?? [];
+    /// <summary>What the effects of unfinished turns have changed in the agent's session since it was last stored.</summary>
+    public Dictionary<string, StoredState?> SessionChanges => Earlier.SessionChanges ?? [];
+
+    private Saved Earlier => field ??= (context.IsInConversation ? context.Conversation.State<Saved>().Value : null) ?? new();
+
+    private Dictionary<string, Entry> Stored => Earlier.Objects ?? [];
 
     public void Add(string name, object value)
     {
@@ -53,6 +58,12 @@ internal sealed class StateObjects(AgentContext context)
         foreach (var (name, value) in first.Where(one => Stored.ContainsKey(one.Key)))
         {
             Restore(name, value, Stored[name].Last);
+            if (LostMember(Stored[name].Last.Json, value.Now().Json) is { } lost)
+            {
+                context.Session.Warn(
+                    $"The state '{name}' no longer has the member '{Text.Bounded(lost, 100)}', so its stored value is lost."
+                );
+            }
         }
     }
 
@@ -60,12 +71,43 @@ internal sealed class StateObjects(AgentContext context)
 
     public void Save()
     {
-        if (context.IsInConversation && first.Count > 0)
+        if (context.IsInConversation && first.Count + SessionChanges.Count > 0)
         {
-            var entries = first.ToDictionary(one => one.Key, one => new Entry(one.Value.Json, one.Value.Now().Since(one.Value)));
-            context.Conversation.State<Saved>().Set(new(entries));
+            context.Conversation.State<Saved>().Set(new(Entries()));
         }
     }
+
+    /// <summary>Returns the conversation's state for a turn that ends now, without completing.</summary>
+    /// <param name="stored">The state at the turn's start.</param>
+    /// <param name="sessionChanges">What tools have changed in the agent's session since it was stored.</param>
+    public JsonObject Interim(JsonElement? stored, Dictionary<string, StoredState?> sessionChanges)
+    {
+        var state = stored is { ValueKind: JsonValueKind.Object } members ? JsonObject.Create(members)! : [];
+        foreach (var (name, value) in JsonSerializer.SerializeToNode(new Saved(Entries(), sessionChanges), AgentJson.Options)!.AsObject())
+        {
+            state[name] = value?.DeepClone();
+        }
+
+        return state;
+    }
+
+    /// <summary>Returns the name of a stored member that the restored value lacks, because a deployment has renamed or removed it.</summary>
+    private static string? LostMember(JsonElement stored, JsonElement restored) =>
+        (stored.ValueKind, restored.ValueKind) switch
+        {
+            (JsonValueKind.Array, JsonValueKind.Array) when stored.GetArrayLength() == restored.GetArrayLength() => stored
+                .EnumerateArray()
+                .Zip(restored.EnumerateArray(), LostMember)
+                .FirstOrDefault(lost => lost is not null),
+            (JsonValueKind.Object, JsonValueKind.Object) => stored
+                .EnumerateObject()
+                .Select(member => restored.TryGetProperty(member.Name, out var now) ? LostMember(member.Value, now) : member.Name)
+                .FirstOrDefault(lost => lost is not null),
+            _ => null,
+        };
+
+    private Dictionary<string, Entry> Entries() =>
+        first.ToDictionary(one => one.Key, one => new Entry(one.Value.Json, one.Value.Now().Since(one.Value)));
 
     private static void Restore(string name, LiveValue value, StoredState stored)
     {
@@ -93,5 +135,5 @@ internal sealed class StateObjects(AgentContext context)
     private sealed record Entry(JsonElement First, StoredState Last);
 
     /// <summary>The agent's session has a further member in the conversation's state.</summary>
-    private sealed record Saved(Dictionary<string, Entry>? Objects = null);
+    private sealed record Saved(Dictionary<string, Entry>? Objects = null, Dictionary<string, StoredState?>? SessionChanges = null);
 }

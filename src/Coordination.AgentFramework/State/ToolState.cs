@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using Coordination.Workers;
 using Microsoft.Agents.AI;
 using Microsoft.Extensions.AI;
@@ -20,18 +22,37 @@ internal sealed class ToolState(ObjectWalk walk, IReadOnlySet<object> shared, IR
 {
     private const string Unnamed = "an object";
 
+    /// <summary>What tools have changed in the session of a turn's agent since it was stored.</summary>
+    private readonly Dictionary<string, StoredState?> sessionChanges = new(StringComparer.Ordinal);
+    private AgentSession? sessionOfTurn;
+    private JsonElement? storedState;
+
     /// <summary>The first change that cannot be restored.</summary>
     public string? Loss { get; private set; }
 
     private static SessionEntries? Session => AIAgent.CurrentRunContext?.Session is { } session ? new(session.StateBag) : null;
 
+    /// <summary>Gives the session of a turn what the effects of unfinished turns have changed.</summary>
+    /// <param name="session">The session of the conversation's agent.</param>
+    /// <param name="stored">The conversation's state.</param>
+    public void BeginTurn(AgentSession session, JsonElement? stored)
+    {
+        (sessionOfTurn, storedState) = (session, stored);
+        ApplyTo(session, objects.SessionChanges);
+    }
+
     /// <summary>Call it before a tool's function. It returns what takes the function's changes back, and gives them as notes.</summary>
-    public Func<JsonElement?> Watch(AIFunction function, bool isRecorded)
+    /// <param name="function">The tool's function.</param>
+    /// <param name="isRecorded">Whether a replay skips it.</param>
+    /// <param name="acts">Whether it is an effect, whose changes must outlast a turn that does not complete.</param>
+    public Func<JsonElement?> Watch(AIFunction function, bool isRecorded, bool acts = false)
     {
         var tool = Text.Bounded(function.Name, 100);
         var before = Try(() => Take(function, isRecorded));
         return () =>
-            before is not null && Try(() => TakeBack(before, tool)) is { } changes && changes.Objects.Count + changes.Session.Count > 0
+            before is not null
+            && Try(() => TakeBack(before, tool, acts && isTurn)) is { } changes
+            && (changes.Objects.Count + changes.Session.Count > 0 || changes.ConversationState is not null)
                 ? JsonSerializer.SerializeToElement(changes, JsonSerializerOptions.Web)
                 : null;
 
@@ -70,13 +91,47 @@ internal sealed class ToolState(ObjectWalk walk, IReadOnlySet<object> shared, IR
             if (notes?.Deserialize<Changes>(JsonSerializerOptions.Web) is { } changes)
             {
                 Apply(changes.Objects);
-                Session?.Apply(changes.Session);
+                ApplyTo(AIAgent.CurrentRunContext?.Session, changes.Session);
             }
         }
         catch (Exception error) when (LiveValue.IsRefusal(error))
         {
             throw new PermanentFailure($"What a tool has changed does not fit the agent's state. {error.Message}");
         }
+    }
+
+    private void ApplyTo(AgentSession? session, Dictionary<string, StoredState?> changes)
+    {
+        if (session is null || changes.Count == 0)
+        {
+            return;
+        }
+
+        new SessionEntries(session.StateBag).Apply(changes);
+        lock (sessionChanges)
+        {
+            foreach (var (key, value) in session == sessionOfTurn ? changes : [])
+            {
+                sessionChanges[key] = value;
+            }
+        }
+    }
+
+    /// <summary>Returns the conversation's state with the changes of the function that has just ended; null if the agent has no state.</summary>
+    private JsonObject? InterimState(Dictionary<string, StoredState?> ofSession)
+    {
+        Dictionary<string, StoredState?> all;
+        lock (sessionChanges)
+        {
+            all = new(sessionChanges, StringComparer.Ordinal);
+        }
+
+        foreach (var (key, value) in AIAgent.CurrentRunContext?.Session == sessionOfTurn ? ofSession : [])
+        {
+            all[key] = value;
+        }
+
+        return all.Count > 0 || objects.Values.Any() ? objects.Interim(storedState, all) : null;
     }
 
     private void Apply(Dictionary<string, StoredState> changes)
@@ -116,9 +171,10 @@ internal sealed class ToolState(ObjectWalk walk, IReadOnlySet<object> shared, IR
     private FieldImage? ImageOf(object? value) => FieldImage.Of(value, walk, (part, _) => shared.Contains(part));
 
     /// <summary>Compares the fields twice: taking the changes back must give the earlier ones, and applying them the later ones.</summary>
-    private Changes TakeBack(Before before, string tool)
+    private Changes TakeBack(Before before, string tool, bool notesState)
     {
-        var (changes, after) = (new Changes([], ChangesOfSession(before, tool)), before.ImageNow());
+        var ofSession = ChangesOfSession(before, tool);
+        var (changes, after) = (new Changes([], ofSession, notesState ? InterimState(ofSession) : null), before.ImageNow());
         foreach (var (name, earlier) in before.Objects)
         {
             if (earlier.Now() is var later && !JsonElement.DeepEquals(earlier.Json, later.Json))
@@ -186,7 +242,11 @@ internal sealed class ToolState(ObjectWalk walk, IReadOnlySet<object> shared, IR
     }
 
     /// <summary>The notes of one call. A session's entry is null if the function has removed it.</summary>
-    private sealed record Changes(Dictionary<string, StoredState> Objects, Dictionary<string, StoredState?> Session);
+    private sealed record Changes(
+        Dictionary<string, StoredState> Objects,
+        Dictionary<string, StoredState?> Session,
+        [property: JsonPropertyName(ConversationRules.StateNote)] JsonObject? ConversationState
+    );
 
     /// <summary>The state before one function. The image is that of the kept objects, and of all that the function has captured.</summary>
     private sealed record Before(

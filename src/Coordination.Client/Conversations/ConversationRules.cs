@@ -17,6 +17,9 @@ internal static class ConversationRules
     /// <summary>The member of a part's last message in which a worker keeps what is no message.</summary>
     public const string NotesMember = "coordination:notes";
 
+    /// <summary>The member of a tool's notes with the state that the conversation gets if the effect stands and its turn does not complete.</summary>
+    public const string StateNote = "conversationState";
+
     /// <summary>The additional property that holds the input of an interrupted turn as JSON, until an agent gives the message its text.</summary>
     public const string InterruptedInput = "coordination:interruptedInput";
 

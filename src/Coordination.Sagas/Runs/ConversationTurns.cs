@@ -201,7 +201,10 @@ internal static class ConversationTurns
         var adopts = turn.IsCurrent && end.Attempt is not null && end.Attempt == turn.ProposedBy;
         if (adopts)
             Adopt(work, turn);
-        var acts = await UnfinishedPartAsync(new TurnActs(work, turn.RunId, cancellationToken), turn, end);
+        var unfinished = new TurnActs(work, turn.RunId, cancellationToken);
+        var acts = await UnfinishedPartAsync(unfinished, turn, end);
+        if (turn.IsCurrent && unfinished.State is { } state)
+            KeepState(work, turn, state);
         work.Execute(
             $"""
             UPDATE coordination.conversation_turn
@@ -295,6 +298,19 @@ internal static class ConversationTurns
             FROM coordination.conversation_turn AS t WHERE c.id = {id} AND t.run_id = {turn.RunId}
             """
         );
+    }
+
+    /// <summary>Keeps the state that belongs to the standing effects of a turn that has not completed.</summary>
+    private static void KeepState(IUnitOfWork work, OpenTurn turn, string state)
+    {
+        var id = turn.ConversationId;
+        work.Execute(
+            $"""
+            UPDATE coordination.conversation_turn SET prior_state = (SELECT COALESCE(state, '') FROM coordination.conversation WHERE id = {id})
+            WHERE run_id = {turn.RunId}
+            """
+        );
+        work.Execute($"UPDATE coordination.conversation SET state = {state}, state_turn = {turn.Number} WHERE id = {id}");
     }
 
     /// <summary>Resolves the output's body references, because the reply outlives the run's stored bodies.</summary>

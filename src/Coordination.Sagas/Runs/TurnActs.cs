@@ -10,6 +10,9 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
 {
     private const int Limit = ActMessages.MaxActs + 1;
 
+    /// <summary>The conversation's state as the last standing effect has noted it; null if none has. <see cref="PartAsync"/> sets it.</summary>
+    public string? State { get; private set; }
+
     /// <summary>Returns the part that the turn adds to the history; null if it has no acts and was not interrupted.</summary>
     public async Task<string?> PartAsync(TurnEnd end, bool isInterrupted)
     {
@@ -18,6 +21,7 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
         var effects = end.IsCompensated ? [] : EffectsOf(account);
         var records = await RecordsAsync([.. effects.Select(effect => effect.Key)]);
         var ofEffects = records.ToLookup(record => record.Key, StringComparer.Ordinal);
+        State = StateIn(records, [.. effects.Select(effect => effect.Key)]);
         var history = records
             .Where(record => record is { Kind: JournalKind.Intent } or { Kind: JournalKind.Decision, Tool: JournalKind.HistoryTool })
             .SelectMany(record => record.Result?.AsItems() ?? [])
@@ -62,6 +66,14 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
             : isInterrupted ? ActMessages.Write(runId, ActMessages.Withheld, acts, ending, await InputAsync())
             : ActMessages.Write(runId, ActMessages.MessageOf(await InputAsync()), acts, ending);
     }
+
+    private static string? StateIn(IEnumerable<Entry> records, HashSet<string> standing) =>
+        records
+            .Where(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.NotesTool, Key: { } key } && standing.Contains(key))
+            .Select(record =>
+                record.Result?.At(ConversationRules.StateNote) is { ValueKind: JsonValueKind.Object } state ? state.GetRawText() : null
+            )
+            .LastOrDefault(state => state is not null && Encoding.UTF8.GetByteCount(state) <= ConversationRules.MaxStateBytes);
 
     /// <summary>Whether a model has asked for the call. The result of any other was for the agent's code, and may be confidential.</summary>
     private static bool IsToolCall(JsonElement request) =>

@@ -77,6 +77,7 @@ internal sealed record ReleaseDefaults(string Release)
             OutlinesPrompts = true,
             RestoresToolContexts = true,
             RequiresToolScopes = true,
+            EndsAtCompensateVerdict = true,
             ListsFailedModelCalls = true,
             TracesTimers = true,
             RefusesThreadsInTimeouts = true,
@@ -210,6 +211,9 @@ internal sealed record ReleaseDefaults(string Release)
     /// it, and a call with other arguments marks the run.
     /// </summary>
     public bool RequiresToolScopes { get; private init; }
+
+    /// <summary>Whether the verdict <c>compensate</c> on a model's tool call fails the step. Otherwise the model is told, and may go on.</summary>
+    public bool EndsAtCompensateVerdict { get; private init; }
 
     /// <summary>Whether a step that returns after a failed model call, and makes no further call, lists it as missing. Otherwise the run is only marked.</summary>
     public bool ListsFailedModelCalls { get; private init; }

@@ -111,8 +111,9 @@ public abstract partial class AgentContext
     /// and end the conversation of a <see cref="ToolLoop(IChatClient, ModelPrice)"/>.
     /// </summary>
     /// <remarks>
-    /// Under the defaults 0.7, a keyed or irreversible tool with parameters needs a <see cref="EffectTool.Scope"/>, a <see cref="EffectTool.Key"/> or
-    /// <see cref="EffectTool.Once"/>, unless a person approves every call. Otherwise the step fails before a model is offered it.
+    /// Under the defaults 0.7, a keyed or irreversible tool with parameters needs a <see cref="EffectTool.Scope"/>, a <see cref="EffectTool.Key"/>,
+    /// <see cref="EffectTool.Once"/> or <see cref="EffectTool.EveryCall"/>, unless a person approves every call. Otherwise the step fails before a model is
+    /// offered it.
     /// </remarks>
     /// <exception cref="ArgumentException">The tool needs a probe, which a function cannot supply.</exception>
     /// <param name="function">The function that the tool calls.</param>
@@ -144,10 +145,11 @@ public abstract partial class AgentContext
                 $"Effect tool '{tool.Name}' needs a probe: wrap the call in context.Effect inside the function.",
                 nameof(tool)
             )
-            : new EffectFunction(function, tool, decision, Session)
+            : new EffectFunction(function, tool.EveryCall ? tool.CheckedAsTool() with { EveryCall = false } : tool, decision, Session)
             {
                 Approval = new ApprovalGate(function, approval, Session, Questions),
-                UndeclaredRepetition = ToolScopes.IsKeyedByArguments(Session, tool) ? 0 : null,
+                UndeclaredRepetition = tool.EveryCall || ToolScopes.IsKeyedByArguments(Session, tool) ? 0 : null,
+                MakesEveryCall = tool.EveryCall,
             };
     }
 #pragma warning restore RS0026

@@ -77,6 +77,9 @@ internal sealed record EffectIntent
     /// </summary>
     public Func<CancellationToken, Task<string?>>? TargetCheck { get; init; }
 
+    /// <inheritdoc cref="ToolNotes.IsStateful"/>
+    public bool IsStateful { get; init; }
+
     public RepeatRules? Rules { get; init; }
 
     /// <summary>Whether the agent has seen a part of the call's result. If the call then fails, the step replays instead of retrying in place.</summary>

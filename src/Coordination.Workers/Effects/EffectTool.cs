@@ -39,6 +39,12 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
     /// </summary>
     public bool Once { get; init; }
 
+    /// <summary>
+    /// Says that each call of a model's tool is an effect of its own, even with equal arguments, as for a checkout that
+    /// orders what is in a cart. A replay repeats none of them, but a model that repeats itself acts twice.
+    /// </summary>
+    public bool EveryCall { get; init; }
+
     /// <summary>The deduplication window: the same effect (tenant, tool, <see cref="Scope"/>) is allowed once within it, across all runs and steps. Up to 10 years. If
     /// null, each step may perform its own.</summary>
     public TimeSpan? OncePer { get; init; }
@@ -113,7 +119,7 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
     internal Action<JsonElement, Action<JsonElement>> ReadsResult { get; init; } = static (recorded, trust) => trust(recorded);
 
     /// <summary>Whether nothing in the declaration says which requests are one effect.</summary>
-    internal bool IsUnscoped => this is { Scope.Count: 0, Key: null, Once: false };
+    internal bool IsUnscoped => this is { Scope.Count: 0, Key: null, Once: false, EveryCall: false };
 
     /// <summary>Only for such a tool does a worker look for an operator's declaration.</summary>
     internal bool NamesBackend => backend is not null;
@@ -132,7 +138,11 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
         : this;
 
     /// <exception cref="ArgumentException">A setting is out of range.</exception>
-    internal EffectTool Checked()
+    internal EffectTool Checked() =>
+        EveryCall ? throw Invalid(this, "EveryCall is for a model's tools. In a loop, set Key") : CheckedAsTool();
+
+    /// <summary>The same for a tool that a model calls.</summary>
+    internal EffectTool CheckedAsTool()
     {
         var problem =
             string.IsNullOrWhiteSpace(Name) || Name.Length > 100 || Name.Any(char.IsControl) ? "Name must be 1 to 100 printable characters"
@@ -141,6 +151,8 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
             : MostCostUsd is <= 0 or > 10_000 ? "MostCostUsd must be more than 0 and at most 10,000"
             : Key is { Length: 0 or > 200 } ? "Key must be 1 to 200 characters"
             : Key is not null && Class == EffectClass.Pure && !FailsFast ? "Key is for effects, not for reads"
+            : EveryCall && (Scope.Count > 0 || Once || Requires is not null || Tier is not null)
+                ? "EveryCall excludes Scope, Once, Requires and Tier, which limit the calls"
             : Major < 1 ? "Major must be 1 or more"
             : string.IsNullOrWhiteSpace(Backend) || Backend.Length > 100 ? "Backend must be 1 to 100 characters"
             : OncePer is { } per && (per <= TimeSpan.Zero || per > TimeSpan.FromDays(3_660))

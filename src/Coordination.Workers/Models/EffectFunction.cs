@@ -29,7 +29,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     /// </summary>
     public int? UndeclaredRepetition { get; init; }
 
-    /// <summary>Set for a function that nobody has wrapped. Nothing says that its equal calls are one, so each is an effect of its own.</summary>
+    /// <summary>Whether each call is an effect of its own: the tool says so, or nobody has wrapped the function and said that equal calls are one.</summary>
     public bool MakesEveryCall { get; init; }
 
     /// <inheritdoc cref="EffectIntent.TargetCheck"/>
@@ -101,7 +101,11 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
                 isApproved = true;
             }
 
-            intent = verdict.ApplyTo(intent) with { TargetCheck = TargetCheck };
+            intent = verdict.ApplyTo(intent) with
+            {
+                TargetCheck = TargetCheck,
+                IsStateful = ToolNotes.Of(arguments) is { IsStateful: true },
+            };
             request.Key = intent.Key;
             var result = await session.Policy.CallToolAsync(
                 () =>
@@ -124,7 +128,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         {
             return new ToolFailure(ReasonCode.ContractInvalid, Text.Bounded(wrong.Message, 500));
         }
-        catch (EffectFailure failure) when (IsForTheModel(failure))
+        catch (EffectFailure failure) when (IsForTheModel(failure) && !IsGivenUp(failure))
         {
             session.Failures.Handled(failure);
             session.Loops.Restore(call, failure.Key);
@@ -152,7 +156,8 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     public bool HasUsedScope(AIFunctionArguments arguments, bool isDirect = false)
     {
         if (
-            session is not { Policy.HasHistory: true, Scheduler: var scheduler }
+            MakesEveryCall
+            || session is not { Policy.HasHistory: true, Scheduler: var scheduler }
             || (!isDirect && tool is { Scope.Count: 0 } or { Class: EffectClass.Pure or EffectClass.Idempotent })
         )
         {
@@ -194,7 +199,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         Action<Request> placed
     )
     {
-        first = IsCalledByAgent.Value && first.IsKept ? session.Repeated.Numbered(first) : first;
+        first = IsCalledByAgent.Value && first.IsKept && !MakesEveryCall ? session.Repeated.Numbered(first) : first;
         var isApprovedAgain = tool.Scope.Count == 0 && isApproved;
         return session.ScheduleAsync(
             first.Request,
@@ -263,6 +268,10 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         session.Loops.Restore(call, intent.Key);
         return ToolResult.Read(json, session.Find(intent.Key)?.Detail);
     }
+
+    /// <summary>Whether a person has answered the call's doubt with <c>compensate</c>, which no model can remedy.</summary>
+    private bool IsGivenUp(EffectFailure failure) =>
+        session.Defaults.EndsAtCompensateVerdict && failure.Key is { } key && session.Find(key) is { Status: EffectStatus.GivenUp };
 
     private bool IsForTheModel(EffectFailure failure) =>
         // The refusal of a target check quotes the target, whose text has not been reviewed.

@@ -277,6 +277,7 @@ public sealed class A_durable_agent
         var run = await host.SendAsync("Once more");
         (run.Status, run.Marks.Count).ShouldBe(("completed", 1), run.Detail);
         model.Requests.Last().Text.ShouldContain("Again");
+        model.Requests.Last().Messages.Count(message => message.Role == ChatRole.User && message.AuthorName is null).ShouldBe(3);
         await host.SendAsync("And on").TextAsync();
     }
 

@@ -44,6 +44,24 @@ public sealed class The_state_of_a_durable_agent
     }
 
     [Fact]
+    public async Task Marks_the_one_turn_that_finds_a_member_renamed()
+    {
+        var isRenamed = false;
+        await using var host = await StartAsync(scope =>
+        {
+            scope.State<object>(isRenamed ? new Meal() : new Ledger(), "state");
+            return Agent(scope, query => query, () => "");
+        });
+        await host.SendAsync("Hello").TextAsync();
+
+        isRenamed = true;
+        var turn = await host.SendAsync("Again");
+
+        (await host.JournalAsync(turn.RunId, "detail")).ShouldContain(detail => detail.Contains("no longer has the member 'count'"));
+        await host.SendAsync("And on").TextAsync();
+    }
+
+    [Fact]
     public async Task Is_put_back_before_a_retry()
     {
         var tries = new Ledger();

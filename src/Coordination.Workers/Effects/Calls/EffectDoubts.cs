@@ -165,9 +165,10 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
         var called = known.DoubtfulAt ?? known.CalledAt;
         // A later call may have been refused for certain, but its response says nothing about the earlier call.
         var (end, later) = called < known.CalledAt ? ("", $"It was called again at {known.CalledAt:u}{why}. ") : (why, "");
+        var lost = intent.IsStateful ? " After happened, the agent lacks whatever the function has changed in its context." : "";
         return Text.Bounded(
             $"{before}Did {intent.Tool.Id} happen{which}? It was called at {called:u} with key {intent.Key} and its outcome is unknown{end}. {later}"
-                + "Check the target system, then answer happened, did-not-happen or compensate.",
+                + $"Check the target system, then answer happened, did-not-happen or compensate.{lost}",
             2_000
         );
     }
