@@ -5,12 +5,15 @@
 
 import { asSchema, generateText, streamText, ToolLoopAgent } from 'ai'
 import type { LanguageModel, ModelMessage, Tool, ToolApprovalResponse, ToolSet } from 'ai'
-import { durableAgent, type DurableAgent, type Turn } from './adapters/durable.ts'
+import { durableAgent, type Adapter, type DurableAgent, type Turn } from './adapters/durable.ts'
 import type { DurableOptions, Inventory } from './adapters/options.ts'
 import { steps } from './adapters/step.ts'
+import { watchClosure, watchParsedCopy } from './adapters/watches.ts'
+import type { Context } from './context.ts'
 import type { JsonObject } from './json.ts'
 import { lastValueOf } from './results.ts'
 import { speakers } from './scope.ts'
+import { copyOfData } from './snapshots.ts'
 
 export type { DurableAgent } from './adapters/durable.ts'
 export type { DurableEffect, DurableInput, DurableOptions, DurableOutput } from './adapters/options.ts'
@@ -25,7 +28,8 @@ export interface TextSettings {
 /** A `ToolLoopAgent`, or the settings of `generateText` or `streamText`. */
 export type AiAgent = { readonly version: 'agent-v1'; readonly settings: object } | TextSettings
 
-export interface AiOptions extends DurableOptions {
+export interface AiOptions<State = unknown> extends DurableOptions {
+  context?: (ctx: Context) => State | PromiseLike<State>
   /** The further arguments of `generate` or `generateText`, such as an agent's call `options`. */
   runOptions?: Readonly<Record<string, unknown>>
   /** The agents that the function of a tool runs, if they have tools. */
@@ -44,28 +48,54 @@ const wrappers = new WeakSet<Execute>()
  * has all its members.
  *
  * @param name The contract, such as `support.v1`.
+ * @param agent The agent, or a function that builds it on a conversation's context. That function runs at the start and for each turn.
  * @throws TypeError A tool is not classified, or cannot be recorded. The message lists all of them.
  */
-export function durable(name: string, agent: AiAgent, options: AiOptions = {}): DurableAgent {
+export function durable<State>(name: string, agent: AiAgent | ((context: State) => AiAgent), options: AiOptions<State> = {}): DurableAgent {
   const { runOptions = {}, subAgents = [] } = options
-  if (![agent, ...subAgents].every(one => one instanceof ToolLoopAgent || (one as TextSettings)?.model))
-    throw new TypeError("Write durable('NAME.v1', agent, options), with a ToolLoopAgent or with the settings of generateText.")
-  const settings: TextSettings = { ...settingsOf(agent), ...runOptions }
   const inventory: Inventory = { tools: [], others: [], problems: [] }
-  addTo(inventory, settings, tool => isAlwaysAsked(settings, tool))
+  const first = typeof agent === 'function' ? builtAtStart(agent, options) : agent
+  const settings: TextSettings | undefined = typeof agent === 'function' && !first ? undefined : { ...settingsOf(first!), ...runOptions }
+  if (settings) addTo(inventory, settings, tool => isAlwaysAsked(settings, tool))
+  else inventory.isPartial = true
   for (const one of subAgents) addTo(inventory, settingsOf(one), () => false)
-  for (const option of ['prompt', 'messages'].filter(one => settings[one] !== undefined)) {
+  for (const option of ['prompt', 'messages'].filter(one => settings?.[one] !== undefined)) {
     inventory.problems.push(
       `The settings have ${option}. The run's input is the prompt, and the conversation keeps the history, so remove it.`,
     )
   }
-  const presets = { runtimeContext: settings.runtimeContext, toolsContext: settings.toolsContext }
-  const served = durableAgent<ModelMessage>(name, options, { inventory, presets, run: turn => runTurn(turn, agent, settings, runOptions) })
+  const adapter: Adapter<ModelMessage> =
+    typeof agent === 'function'
+      ? { inventory, run: turn => runBuilt(turn, agent as (context: unknown) => AiAgent, runOptions) }
+      : { inventory, presets: presetsOf(settings!), run: turn => runTurn(turn, agent, settings!, runOptions) }
+  const served = durableAgent(name, options, adapter)
   // The application's own code runs a sub-agent, so its tools are wrapped in place.
   for (const { tools = {} } of subAgents.map(settingsOf)) {
     for (const [tool, definition] of Object.entries(tools)) if (definition.execute) definition.execute = recorded(tool, definition)
   }
   return served
+}
+
+/** Returns undefined if only a step can make the context. The tools are then checked before a model is offered them. */
+function builtAtStart<State>(build: (context: State) => AiAgent, { context }: AiOptions<State>): AiAgent | undefined {
+  if (typeof context !== 'function') throw new TypeError('A function that builds the agent needs the option context, whose result it gets.')
+  const made = context.length === 0 ? (context as () => State)() : undefined
+  if (!(made instanceof Promise)) return made === undefined ? undefined : build(made)
+  made.catch(() => {})
+  return undefined
+}
+
+function runBuilt(turn: Turn<ModelMessage>, build: (context: unknown) => AiAgent, runOptions: object) {
+  const { step, context } = turn
+  const [agent, other] = [build(context), settingsOf(build(copyOfData(context)))]
+  const settings: TextSettings = { ...settingsOf(agent), ...runOptions }
+  step.builtOn = context
+  step.watches.push(watchClosure(tool => [settings.tools?.[tool]?.execute, other.tools?.[tool]?.execute], context))
+  return runTurn({ ...turn, presets: presetsOf(settings) }, agent, settings, runOptions)
+}
+
+function presetsOf({ runtimeContext, toolsContext }: TextSettings): object {
+  return { runtimeContext, toolsContext }
 }
 
 async function runTurn({ step, items, context, presets }: Turn<ModelMessage>, agent: AiAgent, given: TextSettings, runOptions: object) {
@@ -74,6 +104,8 @@ async function runTurn({ step, items, context, presets }: Turn<ModelMessage>, ag
   if (!process.env.ANTHROPIC_AUTH_TOKEN) process.env.ANTHROPIC_API_KEY ??= 'unused'
   const own = { ...contextsOf(given, presets as JsonObject, context), ...(given.tools && { tools: copiesOf(given.tools) }) }
   const settings: TextSettings = { ...given, ...own }
+  const watchCopy = watchParsedCopy(context, step.shared)
+  step.watches.push((tool, parsed) => (context && settings.toolsContext?.[tool] === context ? watchCopy(tool, parsed) : () => undefined))
   const { prepareCall } = given
   if (prepareCall) {
     settings.prepareCall = async (call: unknown) => {
@@ -117,6 +149,8 @@ async function runTurn({ step, items, context, presets }: Turn<ModelMessage>, ag
 }
 
 function settingsOf(agent: AiAgent): TextSettings {
+  if (!(agent instanceof ToolLoopAgent || (agent as TextSettings | undefined)?.model))
+    throw new TypeError("Write durable('NAME.v1', agent, options), with a ToolLoopAgent or with the settings of generateText.")
   return (agent instanceof ToolLoopAgent ? agent.settings : agent) as TextSettings
 }
 

@@ -39,6 +39,8 @@ export interface EffectOptions {
   key?: string | number
   /** Says that equal calls are one effect, as in a retry loop: the later ones get the first result. */
   once?: boolean
+  /** Says that each call of a model's tool is an effect of its own, even with equal arguments. */
+  everyCall?: boolean
   major?: number
   mostCalls?: number
   timeoutMs?: number
@@ -60,6 +62,7 @@ const OPTIONS = [
   'scope',
   'key',
   'once',
+  'everyCall',
   'major',
   'mostCalls',
   'backend',

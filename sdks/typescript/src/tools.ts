@@ -67,8 +67,9 @@ export function toolsKnownTo(start: StartMessage | undefined): JsonObject {
 }
 
 /** Whether nothing says which of a tool's calls are the same effect. That matters only if it has parameters. */
-export function lacksScope(effectClass: EffectClass, { scope, key, once, approval }: ToolOptions<any>): boolean {
-  return effectClass !== 'pure' && effectClass !== 'idempotent' && !scope?.length && key === undefined && !once && approval !== true
+export function lacksScope(effectClass: EffectClass, { scope, key, once, everyCall, approval }: ToolOptions<any>): boolean {
+  const isDeclared = Boolean(scope?.length || key !== undefined || once || everyCall)
+  return effectClass !== 'pure' && effectClass !== 'idempotent' && !isDeclared && approval !== true
 }
 
 /** Checks a tool's options, and returns those of its effect. */

@@ -275,7 +275,7 @@ test('a chat keeps its random context, leaves shared objects alone, and goes on 
   expect(await host.runToEnd(await chat.turn('Hi.'))).toEqual({ text: 'Hello.' })
   const requests = await chat.requests()
   expect(new Set(requests.map(request => /Booking \S+/.exec(request)![0])).size).toBe(1)
-  expect(requests.at(-1)).toMatch(/has \[A\].*Add A.*Add B.*Hi\./)
+  expect(requests.at(-1)).toMatch(/has \[A,B\].*Add A.*Add B.*Hi\./)
   expect(database.orders).toEqual(['A', 'B'])
 })
 
@@ -396,10 +396,91 @@ test.each(['openai-agents', 'ai'])('the diff of the manual for %s serves the age
   const names = ['faq', 'changeSeat', 'refund']
   const tools = Object.fromEntries(names.map(name => [name, aiTool({ inputSchema: Order, execute: () => 'Done.' })]))
   const serve = vi.fn()
-  const application = { triage: agentOf(...names.map(name => toolOf(name))), clerk: { model: aiModel, tools }, newBooking: () => ({}) }
+  const application = { triage: agentOf(...names.map(name => toolOf(name))), makeClerk: () => ({ model: aiModel, tools }), newBooking: () => ({}) }
 
   const code = `(async () => { ${added.join(';').replace(' as const', '')} })()`
   await runInNewContext(code, { ...application, serve, durable: framework === 'ai' ? durableAi : durable })
 
   expect(serve).toHaveBeenCalledExactlyOnceWith([expect.anything()], { defaults: '0.7' })
+})
+
+interface Cart {
+  items: string[]
+}
+const orders: string[][] = []
+const CHECKOUT = { tool: 'checkout', arguments: {} }
+
+/** An application that has its conversation's state in a closure. */
+function shopOf(cart: Cart, onAdd: (item: string) => unknown = () => {}) {
+  let added = 0
+  const tools = {
+    add: aiTool({ inputSchema: Order, execute: ({ order }) => (onAdd(order), cart.items.push(order)) }),
+    count: aiTool({ inputSchema: Order, execute: () => ++added }),
+    checkout: aiTool({ inputSchema: z.object({}), execute: () => orders.push(cart.items.splice(0)) }),
+  }
+  return new ToolLoopAgent({ model: aiModel, tools, prepareStep: () => ({ instructions: `Cart: ${cart.items}.` }) })
+}
+const SHOP = { reads: ['add', 'count'], effects: { checkout: { everyCall: true } }, context: (): Cart => ({ items: [] }) }
+const shop = scripted(
+  [call('add', 'A'), 'Added.', 'Hello.', CHECKOUT, call('add', 'A'), CHECKOUT, call('add', 'B'), { status: 400 }, 'Sorry.'],
+  (name, more) => durableAi(name, cart => shopOf(cart), { ...SHOP, ...more }),
+)
+
+test("an agent that is built on its context has each conversation's own, as its last effect has left it", async () => {
+  await host.runToEnd(await shop.turn('Add A.', 'ann'))
+  await host.runToEnd(await shop.turn('Hi.', 'bob'))
+  await expect(host.runToEnd(await shop.turn('Order it twice.', 'ann'))).rejects.toThrow()
+  await host.runToEnd(await shop.turn('Hi.', 'ann'))
+
+  const carts = (await shop.requests()).map(request => /Cart: (\w*)\./.exec(request)![1])
+  expect(carts).toEqual(['', 'A', '', 'A', '', 'A', '', 'B', ''])
+  expect(orders).toEqual([['A'], ['A']])
+})
+
+test('an effect without parameters needs a declaration too', () => {
+  expect(() => durableAi('shop.v1', shopOf, { ...SHOP, effects: { checkout: 'irreversible' } } as never)).toThrow(
+    /'checkout' needs .*everyCall/,
+  )
+})
+
+let addedByAll = 0
+const oneCart: Cart = { items: [] }
+const parsing = aiTool({
+  inputSchema: Order,
+  contextSchema: z.object({ items: z.array(z.string()) }),
+  execute: ({ order }, { context }) => context.items.push(order),
+})
+const losing = {
+  "the variable 'added'": scripted([call('count'), 'Done.'], (name, more) => durableAi(name, cart => shopOf(cart), { ...SHOP, ...more })),
+  'one object that all conversations share': scripted([call('add'), 'Done.'], (name, more) =>
+    durableAi(name, shopOf(oneCart), { ...SHOP, ...more, context: () => oneCart }),
+  ),
+  'the copy that its contextSchema has parsed': scripted([call('add')], (name, more) =>
+    durableAi(name, { model: aiModel, tools: { add: parsing } }, { ...more, reads: ['add'], context: SHOP.context }),
+  ),
+}
+const counting = scripted([call('add'), 'Done.'], (name, more) =>
+  durableAi(name, cart => shopOf(cart, () => addedByAll++), { ...SHOP, ...more }),
+)
+
+test.each(Object.entries(losing))('a tool that changes %s stops the step', async (place, ported) => {
+  await expect(ported.output()).rejects.toThrow(place)
+})
+
+test('a tool of a built agent may change a variable of the module', async () => {
+  expect([await counting.output(), addedByAll]).toEqual([{ text: 'Done.' }, 1])
+})
+
+let member = 'seat'
+const renamed = ofAgents(['One.', 'Two.', 'Three.'], agentOf(), { context: () => ({ [member]: '2A' }) })
+
+test('the one turn that finds a member of the context renamed says so', async () => {
+  const says: boolean[] = []
+  for (member of ['seat', 'place', 'place']) {
+    const turn = await renamed.turn('Hi.')
+    await host.runToEnd(turn)
+    says.push(JSON.stringify(await host.warnings(turn)).includes("member 'seat'"))
+  }
+
+  expect(says).toEqual([false, true, false])
 })

@@ -2,6 +2,7 @@
 
 import inspect
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
@@ -61,11 +62,8 @@ class Adapter:
                 self.tools[name].check(found[name])
             except (PermanentFailure, TypeError) as error:
                 faults.append(str(error))
-            if found[name] and self.tools[name].is_unscoped:
-                faults.append(
-                    f"The effect {name!r} needs a scope: those of its arguments ({', '.join(found[name])}) that tell a "
-                    f'second effect from a repeat in other words, as in "{name}": {{"scope": [...]}}.'
-                )
+            if self.tools[name].is_unscoped:
+                faults.append(_unscoped(name, found[name]))
         if faults:
             raise TypeError("\n".join([f"{self.contract} cannot be made durable:", *(f"* {one}" for one in faults)]))
 
@@ -108,7 +106,11 @@ class Execution:
         self.agent_name: Callable[[], str | None] = lambda: None
         self.framework: object = None
         """What the framework's adapter keeps for this execution."""
+        self.interim_state: Callable[[], JsonObject] | None = None
+        """Returns what the framework's adapter would keep if the turn ended now, beside the context."""
         self._context = _state.Snapshot([])
+        self._members: list[str] = []
+        self._remembered: JsonObject = {}
 
     @property
     def streams(self) -> bool:
@@ -123,21 +125,44 @@ class Execution:
         if not self.ctx.is_in_conversation:
             return {}
         self.ctx.conversation.include_interrupted(lambda given: str(given.get("prompt", "")))
-        return await self.ctx.conversation.state(dict) or {}
+        self._remembered = await self.ctx.conversation.state(dict) or {}
+        return self._remembered
 
     def remember(self, history: Sequence[object], **state: Json) -> None:
         try:
-            context = self._context.whole()
+            context = self._kept_context()
         except _values.Unrecordable as error:
             raise PermanentFailure(f"The context cannot be kept for the next turn: {error}.") from None
         self.ctx.conversation.replace(history)
-        self.ctx.conversation.set_state(state | {"context": context})
+        self.ctx.conversation.set_state(state | context)
+
+    def _kept_context(self) -> JsonObject:
+        return {"context": self._context.whole(), "members": self._members}
+
+    def _note_state(self) -> None:
+        """Give an effect the state that the conversation keeps if the effect stands and its turn does not complete."""
+        # The function has ended, so it must not be blamed for a state that the end of the turn will report.
+        with suppress(Exception):
+            state = self._remembered | (self.interim_state() if self.interim_state else {}) | self._kept_context()
+            current_scope().notes["conversationState"] = state
+
+    def report_lost(self, stored: Iterable[str], present: Collection[str]) -> None:
+        """Mark the run if a deployment has renamed or removed a member whose value an earlier turn has stored."""
+        for name in stored:
+            if name not in present:
+                self.ctx.missing(f"the stored value of the member {name!r}, which the agent's state no longer has")
 
     async def make_context(self, remembered: JsonObject) -> Any:
         """Return the framework's context, with the data of the previous turn or of this step's first execution."""
         if (factory := self.adapter.options.get("context")) is None:
             return None
         context, other = await self.made_by(factory), await self.made_by(factory)
+        if context is other and _state.is_mutable(context):
+            raise PermanentFailure(
+                f"All conversations would share one {type(context).__name__}. Let the option context make a new one."
+            )
+        self._members = _state.member_names(context)
+        self.report_lost(remembered.get("members", ()), self._members)
         # What two contexts share, such as a store at module level, is not the conversation's.
         shared = _state.Snapshot([other])
         current_scope().start["shared"] = shared
@@ -175,8 +200,17 @@ class Execution:
         """Make a tool's call. A failure that is not for the model ends the step, though a framework may swallow it."""
         if key:
             declared = replace(declared, tool=declared.tool | {"key": f"{declared.tool.get('key', '')}{key}"})
+
+        async def noting_state() -> object:
+            try:
+                return await function()
+            finally:
+                self._note_state()
+
+        has_state = self.ctx.is_in_conversation and (self.adapter.options.get("context") or self.interim_state)
+        body = noting_state if has_state and declared.tool["class"] != "pure" else function
         try:
-            return await call_tool(declared.request(arguments, arguments), function, contexts, AgentState(None))
+            return await call_tool(declared.request(arguments, arguments), body, contexts, AgentState(None))
         except Exception as error:
             stop(error)
             raise
@@ -231,6 +265,16 @@ def _unclassified(names: Sequence[str]) -> str:
     return (
         f"Say what {_listed(names)} does. List a tool in `reads` if it changes nothing outside, in `effects` if it "
         "does, or in `unrecorded` if it only runs another agent or calls the context."
+    )
+
+
+def _unscoped(name: str, parameters: Collection[str]) -> str:
+    every_call = f'"{name}": {{"every_call": True}} if each call is an effect of its own'
+    if not parameters:
+        return f'The effect {name!r} needs {every_call}, or {{"once": True}} for one effect in each run or turn.'
+    return (
+        f"The effect {name!r} needs a scope: those of its arguments ({', '.join(parameters)}) that tell a second "
+        f'effect from a repeat in other words, as in "{name}": {{"scope": [...]}}. Write {every_call}.'
     )
 
 

@@ -29,6 +29,7 @@ def tool_members(name: str, effect_class: EffectClass, options: EffectOptions) -
         scope=dump(scope),
         key=None if options.get("key") is None else str(options["key"]),
         once=options.get("once"),
+        everyCall=options.get("every_call") or None,
         major=options.get("major"),
         mostCalls=options.get("most_calls"),
         timeoutMs=milliseconds(options.get("timeout")),

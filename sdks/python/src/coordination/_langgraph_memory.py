@@ -1,6 +1,8 @@
 """Keeps a graph's checkpoints for one execution, and moves the last ones from turn to turn."""
 
 import re
+from collections.abc import Iterable, Mapping
+from copy import deepcopy
 from typing import Any
 
 from langchain_core.messages import BaseMessage, convert_to_messages, messages_from_dict
@@ -52,6 +54,20 @@ class Memory:
             raise PermanentFailure(f"The graph's state cannot be kept for the next turn: {error}.") from None
         ids = stable_ids([messages, graphs], f"turn-{turn}")
         return renamed(history, ids), renamed(state, ids)
+
+
+def updated(state: JsonObject, channels: Mapping[str, Any], updates: Iterable[object]) -> Json:
+    """Return a stored state after these updates of the graph's values, without its messages."""
+    graphs: dict[str, JsonObject] = _values.restore(state)
+    values = graphs.setdefault("", {})
+    for update in updates:
+        for name, value in update.items() if isinstance(update, dict) else ():
+            if name in channels and name != MESSAGES:
+                # A reducer may change its arguments.
+                channel = channels[name].from_checkpoint(values[name]) if name in values else deepcopy(channels[name])
+                channel.update([deepcopy(value)])
+                values[name] = channel.checkpoint()
+    return _values.record(graphs)
 
 
 def stable_ids(value: object, prefix: str) -> dict[str, str]:

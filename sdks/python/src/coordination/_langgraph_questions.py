@@ -18,6 +18,8 @@ class Questions:
         """The value of each interrupt that has ended a tool's call."""
         self.commands: dict[bytes, str] = {}
         """The message of each call that has returned a `Command`."""
+        self.updates: dict[object, object] = {}
+        """The update of the graph's state that each recorded call has returned."""
 
     async def answer(self, value: Any) -> Any:
         """Return the value with which an interrupt resumes."""

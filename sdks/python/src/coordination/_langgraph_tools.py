@@ -128,7 +128,7 @@ def record_node(name: str, node: Runnable[Any, Any]) -> None:
 
                 values = state if isinstance(state, Mapping) else vars(state)
                 arguments = {member: values.get(member) for member in declared.named_arguments}
-                outcome = await _Call(execution, name, arguments, [state], running).make()
+                outcome = await _Call(execution, name, arguments, [state], running, is_node=True).make()
                 if outcome.text is not None:
                     stop(PermanentFailure(f"The node {name!r} has no result. {outcome.text}"))
                 return outcome.value
@@ -157,7 +157,10 @@ class _Call:
         arguments: JsonObject,
         contexts: list[object],
         function: Callable[[], Awaitable[object]],
+        *,
+        is_node: bool = False,
     ) -> None:
+        self._is_node = is_node
         self._execution = execution
         self._name = name
         self._arguments = arguments
@@ -192,6 +195,9 @@ class _Call:
     def _result(self, outcome: Outcome) -> Outcome:
         if error := error_of(outcome):
             raise error
+        # A repeat that only gets an earlier result has no notes, and updates nothing.
+        if (outcome.notes or {}).get("updatesState"):
+            self._keep_update(outcome.value)
         ids = dict(zip(self._positions(), self._message_ids(), strict=True))
         return dataclasses.replace(outcome, value=_converted(outcome.value, ids))
 
@@ -203,7 +209,14 @@ class _Call:
             raise ForTheModel(str(error)) from error
         except GraphBubbleUp as signal:
             raise self._failure_for(signal) from None
+        if isinstance(result, Command) or (self._is_node and isinstance(result, dict)):
+            current_scope().notes["updatesState"] = True
+            self._keep_update(result)
         return _converted(result, positions)
+
+    def _keep_update(self, result: object) -> None:
+        update = result.update if isinstance(result, Command) else result
+        cast("Questions", self._execution.framework).updates[self] = update
 
     def _failure_for(self, signal: GraphBubbleUp) -> Exception:
         name, frames = self._name, traceback.walk_tb(signal.__traceback__)

@@ -104,6 +104,18 @@ def is_data(value: object) -> bool:
     return _members_of(value) is not None
 
 
+def is_mutable(value: object) -> bool:
+    is_frozen = getattr(getattr(value, "__dataclass_params__", None), "frozen", False) or (
+        isinstance(value, BaseModel) and value.model_config.get("frozen")
+    )
+    return is_data(value) and not (is_frozen or isinstance(value, tuple))
+
+
+def member_names(value: object) -> list[str]:
+    members = _members_of(value)
+    return [name for name in members if isinstance(name, str) and name[:1] != "_"] if isinstance(members, dict) else []
+
+
 def apply(changes: list[Json], roots: Sequence[object], is_skipped: Callable[[object], bool] = lambda _: False) -> None:
     """Repeat written changes in place. Raise `Unrecordable` if the roots lack an object that they name."""
     reader = _Reader(roots)

@@ -76,7 +76,7 @@ class Declaration:
     @property
     def is_unscoped(self) -> bool:
         """Whether nothing says if a second call is another effect, or the model's repeat in other words."""
-        has_identity = any(self.tool.get(option) for option in ("scope", "key", "once"))
+        has_identity = any(self.tool.get(option) for option in ("scope", "key", "once", "everyCall"))
         is_approved = self.approval is True or self.has_framework_approval
         return not (has_identity or is_approved) and self.tool["class"] not in ("pure", "idempotent")
 

@@ -50,6 +50,8 @@ class EffectOptions(TypedDict, total=False):
     """Tells this effect from the step's others of the same name, as in a loop. It must be the same in every replay."""
     once: bool
     """Says that equal calls are one effect, as in a retry loop: the later ones get the first result."""
+    every_call: bool
+    """Says that each call of a model's tool is an effect of its own, even with equal arguments."""
     major: int
     most_calls: int
     timeout: Duration

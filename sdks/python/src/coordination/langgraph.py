@@ -10,10 +10,10 @@ from langgraph.graph import StateGraph
 from langgraph.pregel import Pregel
 from langgraph.types import Command, StateSnapshot
 
-from . import _langgraph_tools
+from . import _langgraph_tools, _values
 from ._adapter import Adapter, Execution
 from ._json import JsonObject, dump
-from ._langgraph_memory import MESSAGES, Memory, output_of
+from ._langgraph_memory import MESSAGES, Memory, output_of, updated
 from ._langgraph_questions import Questions
 from ._own_code import reachable
 from ._scope import current_scope
@@ -99,7 +99,15 @@ class _Application:
         options = execution.run_options | {"context": await execution.make_context(remembered)}
         config = options.pop("config", {})
         config = config | {"configurable": config.get("configurable", {}) | {"thread_id": thread}}
-        command: Any = await self._input(given, execution, is_first=not remembered)
+        stored = remembered.get("graphs", {})
+        execution.report_lost(_values.restore(stored).get("", ()), graph.channels)
+        is_first = remembered.get("isFirst", not remembered)
+        command: Any = await self._input(given, execution, is_first=is_first, has_values=bool(remembered))
+        given_values = dict(command)
+        execution.interim_state = lambda: {
+            "graphs": updated(stored, graph.channels, [given_values, *questions.updates.values()]),
+            "isFirst": is_first,
+        }
         while True:
             output = await _run(execution, graph, command, config, options)
             snapshot: StateSnapshot = await graph.aget_state(config)
@@ -115,10 +123,12 @@ class _Application:
             execution.remember(history, graphs=graphs)
         return _answer(snapshot.values) if self.is_chat else output_of(output)
 
-    async def _input(self, given: Any, execution: Execution, *, is_first: bool) -> JsonObject:
+    async def _input(self, given: Any, execution: Execution, *, is_first: bool, has_values: bool) -> JsonObject:
+        """A first turn that has not completed may have left its values, but none of its messages."""
         first: JsonObject = {}
         if is_first and (factory := self._state):
             first = await execution.ctx.read("state", None, lambda: execution.made_by(factory))
+            first = {name: value for name, value in first.items() if name == MESSAGES or not has_values}
         if not self.is_chat:
             return {**given, **first}
         return first | {MESSAGES: [*first.get(MESSAGES, ()), HumanMessage(given.prompt)]}

@@ -24,7 +24,7 @@ import coordination
 from coordination import Context, agent
 from coordination.adapters import Prompt
 from coordination.langgraph import durable
-from coordination.testing import RunFailed, TestHost, ToolCall
+from coordination.testing import ProviderError, RunFailed, TestHost, ToolCall
 
 pytestmark = pytest.mark.usefixtures("tool")
 
@@ -249,3 +249,31 @@ def test_the_diff_of_the_manual_serves_the_graph(monkeypatch):
     [desk] = page.served_by("coordination.langgraph", monkeypatch, graph=create_agent(MODEL, page.TOOLS))
     with TestHost([desk], models={"openai": [ToolCall("refund", {"order": 7}), "Done."]}) as host:
         assert host.run_to_end(host.submit(desk, Prompt(prompt="Refund me."))).text == "Done."
+
+
+def test_the_turn_after_a_failed_one_has_the_state_that_its_last_effect_has_left():
+    class Shop(MessagesState):
+        cart: list[str]
+        orders: Annotated[list[str], operator.add]
+
+    @make_tool
+    def checkout(state: Annotated[dict, InjectedState], call: Annotated[str, InjectedToolCallId]) -> Command:
+        """Order the cart."""
+        message = ToolMessage(f"{state['cart']} after {state['orders']}", tool_call_id=call)
+        return Command(update={"cart": [], "orders": state["cart"], "messages": [message]})
+
+    model = MODEL.bind_tools([checkout])
+    builder = StateGraph(Shop).add_node("think", lambda state: {"messages": [model.invoke(state["messages"])]})
+    builder.add_node(ToolNode([checkout])).add_edge(START, "think").add_edge("tools", "think")
+    graph = builder.add_conditional_edges("think", tools_condition).compile()
+    first = {"cart": ["tea"], "orders": ["jam"], "messages": [("system", "Be brief.")]}
+    desk = durable("shop.v1", graph, effects={"checkout": {"every_call": True}}, state=lambda: first)
+    script = [ToolCall("checkout"), ToolCall("checkout"), ProviderError(400), ToolCall("checkout"), "Done."]
+    with TestHost([desk], models={"openai": script}, suspend_at_every_call=True) as host:
+        with pytest.raises(RunFailed):
+            host.run_to_end(host.turn(desk, "ana", Prompt(prompt="Order it.")))
+        host.run_to_end(host.turn(desk, "ana", Prompt(prompt="Order it.")))
+        messages = [one["content"] for one in host.model_requests("openai")[-1]["messages"]]
+
+    assert messages[-1] == "[] after ['jam', 'tea']"
+    assert "Be brief." in messages

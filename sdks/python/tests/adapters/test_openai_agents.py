@@ -176,7 +176,7 @@ def test_what_all_contexts_share_is_neither_copied_nor_put_back():
         return "Noted."
 
     clerk = agents.Agent("clerk", tools=[note])
-    desk = durable("desk.v1", clerk, effects={"note": "irreversible"}, context=lambda: Visit(ledger))
+    desk = durable("desk.v1", clerk, effects={"note": {"once": True}}, context=lambda: Visit(ledger))
     with TestHost([desk], models={"openai": [ToolCall("note"), "Done."] * 3}, suspend_at_every_call=True) as host:
         for customer in ("ana", "bo", "ana"):
             host.run_to_end(host.turn(desk, customer, Prompt(prompt="Note it.")))
@@ -286,3 +286,81 @@ def test_the_diff_of_the_manual_serves_the_agent(monkeypatch):
     [desk] = page.served_by("coordination.openai_agents", monkeypatch, triage=triage, Booking=Booking)
     with TestHost([desk], models={"openai": [ToolCall("refund", {"order": 7}), "Done."]}) as host:
         assert host.run_to_end(host.submit(desk, Prompt(prompt="Refund me."))).text == "Done."
+
+
+@dataclass
+class Shop:
+    cart: list[str] = field(default_factory=list)
+
+
+def shop(**checkout_options):
+    orders = []
+
+    @agents.function_tool
+    def add(run: agents.RunContextWrapper[Shop], item: str) -> str:
+        run.context.cart.append(item)
+        return "Added."
+
+    @agents.function_tool
+    def checkout(run: agents.RunContextWrapper[Shop]) -> str:
+        if not run.context.cart:
+            raise PermanentFailure("The cart is empty.")
+        orders.append(run.context.cart)
+        run.context.cart = []
+        return "Ordered."
+
+    clerk = agents.Agent("clerk", tools=[add, checkout])
+    return durable("shop.v1", clerk, reads=["add"], effects={"checkout": checkout_options}, context=Shop), orders
+
+
+ADD_TEA, CHECKOUT = ToolCall("add", {"item": "tea"}), ToolCall("checkout")
+
+
+def test_an_effect_without_parameters_needs_a_declaration_too():
+    with pytest.raises(TypeError, match=r"'checkout' needs .*every_call"):
+        shop()
+
+
+def test_every_call_is_an_effect_and_is_approved_if_the_tool_says_so():
+    desk, orders = shop(every_call=True, approval=True)
+    script = [CHECKOUT, ADD_TEA, CHECKOUT, ADD_TEA, CHECKOUT, CHECKOUT, "Done."]
+    with TestHost([desk], models={"openai": script}, suspend_at_every_call=True) as host:
+        run = host.submit(desk, Prompt(prompt="Tea, twice."))
+        for answer in (True, True, True, False):
+            host.answer(run, host.questions(run)[0].id, answer)
+        host.run_to_end(run)
+
+    assert orders == [["tea"], ["tea"]]
+
+
+def test_the_turn_after_a_failed_one_has_the_context_that_its_last_effect_has_left():
+    desk, orders = shop(once=True)
+    add_jam = ToolCall("add", {"item": "jam"})
+    script = [ADD_TEA, "Added.", CHECKOUT, ADD_TEA, ProviderError(400), add_jam, CHECKOUT, "Done."]
+    with TestHost([desk], models={"openai": script}) as host:
+        host.run_to_end(host.turn(desk, "ana", Prompt(prompt="Tea.")))
+        with pytest.raises(RunFailed):
+            host.run_to_end(host.turn(desk, "ana", Prompt(prompt="Order it.")))
+        host.run_to_end(host.turn(desk, "ana", Prompt(prompt="Order jam.")))
+
+    assert orders == [["tea"], ["jam"]]
+
+
+def test_the_one_turn_that_finds_a_member_of_the_context_renamed_says_so():
+    names = ["seat"]
+    desk = durable("desk.v1", agents.Agent("clerk"), context=lambda: {names[0]: "2A"})
+    with TestHost([desk], models={"openai": ["One.", "Two.", "Three."]}) as host:
+        turns = []
+        for name in ("seat", "place", "place"):
+            names[0] = name
+            turns.append(host.turn(desk, "ana", Prompt(prompt="Hi.")))
+            host.run_to_end(turns[-1])
+
+        assert ["member 'seat'" in str(host.warnings(turn)) for turn in turns] == [False, True, False]
+
+
+def test_one_context_for_all_conversations_is_refused():
+    booking = Booking()
+    desk = durable("desk.v1", agents.Agent("clerk"), context=lambda: booking)
+    with TestHost([desk], models={"openai": []}) as host, pytest.raises(RunFailed, match="would share one Booking"):
+        host.run_to_end(host.submit(desk, Prompt(prompt="Hi.")))

@@ -11,6 +11,7 @@ import { withCause } from '../tool-contexts.ts'
 import { captureModels } from './capture.ts'
 import { declarationsOf, type DurableInput, type DurableOptions, type DurableOutput, type Inventory } from './options.ts'
 import { AdaptedStep, steps } from './step.ts'
+import { watchOriginal } from './watches.ts'
 
 /** An agent that `durable` has made. */
 export type DurableAgent = Agent<DurableInput, DurableOutput>
@@ -44,6 +45,8 @@ interface Kept {
   agent?: string | undefined
   context?: Change[]
   presets?: Change[]
+  /** The members that a new context had. */
+  members?: string[]
 }
 
 const INPUT = objectWith<DurableInput>('prompt')
@@ -74,12 +77,23 @@ async function takeTurn<Item extends object>(step: AdaptedStep, adapter: Adapter
   const history = () => (conversation?.history() ?? [{ ...message }]).map(stored => adapter.itemOf?.(stored) ?? (stored as Item))
   const kept = (await conversation?.state(ANYTHING)) ?? {}
 
-  const [context, fresh] = await contextOf(ctx, step.options.context ?? (() => undefined), step.shared)
-  const [presets, preset] = await contextOf(ctx, () => adapter.presets, step.shared)
+  const [context, fresh] = await contextOf(step, step.options.context ?? (() => undefined))
+  const [presets, preset] = await contextOf(step, () => adapter.presets)
+  const members = Array.isArray(context) ? [] : Object.keys(context ?? {})
+  for (const lost of kept.members?.filter(member => !members.includes(member)) ?? [])
+    ctx.missing(`the stored value of the member '${lost}', which the agent's state no longer has`)
   // The first context may have a random id or the time.
   const recorded = () => ctx.read('context', {}, () => fresh.changes(true)) as Promise<Change[]>
   const first = kept.context ?? (fresh.hasData ? await recorded() : [])
   withCause("The kept data does not fit the agent's context", () => (fresh.apply(first), preset.apply(kept.presets ?? [])))
+
+  const state = (agent?: string): Kept => ({
+    agent,
+    context: context ? fresh.changes(true) : undefined,
+    presets: preset.changes(),
+    members,
+  })
+  if (conversation && (context || preset.hasData)) step.interimState = () => state(kept.agent)
 
   const { text, output, items, agent: last } = await adapter.run({ step, prompt, items: history(), agent: kept.agent, context, presets })
 
@@ -89,18 +103,18 @@ async function takeTurn<Item extends object>(step: AdaptedStep, adapter: Adapter
     if (isDeepStrictEqual(JSON.parse(JSON.stringify(items.slice(0, given.length))), given))
       conversation.append(...items.slice(given.length))
     else conversation.replace(items)
-    const state = (): Kept => ({ agent: last, context: context ? fresh.changes(true) : undefined, presets: preset.changes() })
-    conversation.setState(withCause('The context cannot be kept for the next turn', state))
+    conversation.setState(withCause('The context cannot be kept for the next turn', () => state(last)))
   }
   return output === undefined ? { text } : { text, output }
 }
 
-/** Makes a context that is this run's own, and adds the objects that every such context has to `shared`. */
-async function contextOf(ctx: Context, make: (ctx: Context) => unknown, shared: Set<unknown>): Promise<[unknown, Snapshot]> {
+/** Makes a context that is this run's own, and tells the step of the objects that every such context has. */
+async function contextOf({ ctx, shared, watches, options }: AdaptedStep, make: (ctx: Context) => unknown): Promise<[unknown, Snapshot]> {
   const made = ctx.unrecorded(() => make(ctx))
   let context = await made
   // A function that awaits the step's context would repeat its calls.
   let other = made instanceof Promise && make.length > 0 ? undefined : await ctx.unrecorded(() => make(ctx))
+  if (other === context && context && make === options.context) watches.push(watchOriginal(context, shared))
   if (other === context) [context, other] = [copyOfData(context), copyOfData(context)]
   const others = new Set(new Snapshot([other]).objects)
   for (const object of new Snapshot([context]).objects) if (others.has(object)) shared.add(object)

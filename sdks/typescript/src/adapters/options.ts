@@ -27,7 +27,7 @@ export interface DurableEffect extends ToolOptions<Record<string, any>> {
 export interface DurableOptions extends Omit<AgentOptions<DurableInput, DurableOutput>, 'input' | 'output'> {
   /** The tools that change nothing outside. */
   reads?: readonly string[]
-  /** The tools that act. A keyed, probed or irreversible one with parameters needs `scope`, `key` or `once`, unless each call is approved. */
+  /** The tools that act. A keyed or irreversible one needs `scope`, `everyCall` or `once`, unless each call is approved. */
   effects?: Readonly<Record<string, EffectClass | DurableEffect>>
   /** The tools that run again in every replay, because they only call the context or a model, or change memory. */
   unrecorded?: readonly string[]
@@ -115,10 +115,14 @@ function problemsOf({ name, parameters }: FoundTool, { effectClass, terms, isAlw
   }
   if (!parameters) return []
   const choice = parameters.length > 0 ? `It has ${parameters.join(', ')}.` : 'It has none.'
-  if (parameters.length > 0 && !isAlwaysAsked && lacksScope(effectClass, terms)) {
+  if (!isAlwaysAsked && lacksScope(effectClass, terms)) {
+    const entry = (option: string) => `${name}: { ${effectClass === 'irreversible' ? '' : `effectClass: '${effectClass}', `}${option} }`
+    const others = `${entry('everyCall: true')} if each call is an effect of its own, or once: true for one effect in each run or turn.`
     return [
-      `The ${effectClass} tool '${name}' needs a scope: the parameters that tell one of its effects from another. ${choice} ` +
-        `Write ${name}: { ${effectClass === 'irreversible' ? '' : `effectClass: '${effectClass}', `}scope: [...] }, or once: true for one effect in each run.`,
+      parameters.length === 0
+        ? `The ${effectClass} tool '${name}' needs ${others}`
+        : `The ${effectClass} tool '${name}' needs a scope: the parameters that tell one of its effects from another. ${choice} ` +
+          `Write ${entry('scope: [...]')}, or ${others}`,
     ]
   }
   const unknown = (terms.scope ?? []).filter(path => !parameters.includes(path.split('.')[0]!))

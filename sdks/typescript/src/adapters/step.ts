@@ -5,12 +5,16 @@ import type { Context } from '../context.ts'
 import { argumentsOf } from '../effects.ts'
 import { fromWire } from '../failures.ts'
 import { currentFlow, currentScope } from '../scope.ts'
+import { ChangeError } from '../snapshots.ts'
 import { namesIn, toolRequester } from '../tools.ts'
 import { record, restore, withDates } from '../values.ts'
 import type { Declarations, DurableOptions } from './options.ts'
 
 /** The function of a framework's tool. `answer` names what the framework gets instead of an error that the function then throws. */
 export type ToolFunction = (call: { signal: AbortSignal; answer(output: unknown): void }) => unknown
+
+/** Begins to watch a call of a tool. The result is called after the function, and names a place that it must not have changed. */
+export type Watch = (tool: string, context: unknown) => () => string | undefined
 
 export const steps = new AsyncLocalStorage<AdaptedStep>()
 
@@ -19,6 +23,12 @@ export class AdaptedStep {
   readonly options: DurableOptions
   /** The objects in the framework's context that belong to the whole application. */
   readonly shared = new Set<unknown>()
+  /** The context that the agent was built on, which any of its tools may change. */
+  builtOn: unknown
+  /** Returns what the conversation would keep if the turn ended now. It is not set for a run or an agent without state. */
+  interimState: (() => object) | undefined
+  /** The places whose changes neither a replay nor the next turn would have. */
+  readonly watches: Watch[] = []
   readonly #start = currentScope().start
   readonly #declarations: Declarations
   #separator = ''
@@ -48,7 +58,7 @@ export class AdaptedStep {
     context: unknown,
     code: ToolFunction,
   ): Promise<unknown> {
-    const contexts = { roots: [context], shared: this.shared, isDeclared: this.options.context !== undefined }
+    const contexts = { roots: [context, this.builtOn], shared: this.shared, isDeclared: this.options.context !== undefined }
     const request = this.#requester(name, timeoutMs)
     const { value, text, error, notes } = await request(
       currentScope(this.#start),
@@ -57,7 +67,7 @@ export class AdaptedStep {
       async ({ signal }) => {
         const { notes } = currentScope()
         const answer = (output: unknown) => void (notes.output = record([output]))
-        const result = await code({ signal, answer })
+        const result = await this.#watched(name, context, () => code({ signal, answer }))
         // A recorded result cannot be undefined, which a framework writes differently from null.
         if (result === undefined) answer(result)
         const dated = datedOutput(result)
@@ -86,6 +96,28 @@ export class AdaptedStep {
   /** Sets the next text apart from what has been published. */
   endParagraph(): void {
     if (this.#hasPublished) this.#separator = '\n\n'
+  }
+
+  async #watched(name: string, context: unknown, code: () => unknown): Promise<unknown> {
+    const [{ notes, unrecorded }, checks] = [currentScope(), this.watches.map(watch => watch(name, context))]
+    try {
+      return await code()
+    } finally {
+      const place = checks.map(check => check()).find(Boolean)
+      if (place) unrecorded.changed = `The tool '${name}' has changed ${place}`
+      const state = this.#declarations.get(name)!.effectClass === 'pure' ? undefined : this.#interimState()
+      if (state) notes.conversationState = state
+    }
+  }
+
+  /** The conversation keeps this state if an effect stands and its turn does not complete. The turn's end reports one that cannot be kept. */
+  #interimState(): object | undefined {
+    try {
+      return this.interimState?.()
+    } catch (error) {
+      if (error instanceof ChangeError) return undefined
+      throw error
+    }
   }
 
   /** Also lists the tool for the step's model calls. */
