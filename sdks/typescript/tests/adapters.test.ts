@@ -484,3 +484,9 @@ test('the one turn that finds a member of the context renamed says so', async ()
 
   expect(says).toEqual([false, true, false])
 })
+
+const garbled = ofAgents(['a\0b'], agentOf())
+
+test('a reply with a character that no output can hold completes', async () => {
+  expect(await host.runToEnd(await garbled.turn('Hi.'))).toEqual({ text: 'a\uFFFDb' })
+})

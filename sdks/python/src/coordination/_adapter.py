@@ -13,7 +13,7 @@ from ._scope import SCOPE, current_scope, end_step
 from ._tool_calls import Outcome, call_tool, current_key
 from ._tools import Declaration, known_to, names_in
 from ._unrecorded import AgentState
-from .adapters import DurableOptions, Effect
+from .adapters import Answer, DurableOptions, Effect
 from .agents import Agent, AgentOptions, agent
 from .context import Context
 from .contracts import Contract
@@ -86,7 +86,8 @@ class Adapter:
             _capture.install()
             execution = current_scope().start["adapter"] = Execution(self, ctx)
             names_in(current_scope().start, "wrappedTools").update(self.unrecorded)
-            return await run(given, execution)
+            result = await run(given, execution)
+            return Answer(**_without_nul(dict(result))) if isinstance(result, Answer) else _without_nul(result)
 
         caller = next(one for one in inspect.stack(0) if one.frame.f_globals.get("__package__") != __package__)
         declare_own(caller.frame.f_globals.get("__name__", __name__))
@@ -259,6 +260,15 @@ def declaration(name: str, effect: EffectClass | Effect) -> Declaration:
     options = dict(options)
     terms = options.pop("approval", False), options.pop("assignee", None), options.pop("default", None)
     return Declaration(_effects.tool_members(name, options.pop("effect_class", "irreversible"), options), *terms)
+
+
+def _without_nul(output: Json) -> Json:
+    """A model can write U+0000, which no output may contain."""
+    if isinstance(output, dict):
+        return {_without_nul(name): _without_nul(member) for name, member in output.items()}
+    if isinstance(output, list):
+        return [_without_nul(item) for item in output]
+    return output.replace("\0", "\ufffd") if isinstance(output, str) else output
 
 
 def _unclassified(names: Sequence[str]) -> str:

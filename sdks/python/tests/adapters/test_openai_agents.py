@@ -364,3 +364,9 @@ def test_one_context_for_all_conversations_is_refused():
     desk = durable("desk.v1", agents.Agent("clerk"), context=lambda: booking)
     with TestHost([desk], models={"openai": []}) as host, pytest.raises(RunFailed, match="would share one Booking"):
         host.run_to_end(host.submit(desk, Prompt(prompt="Hi.")))
+
+
+def test_a_reply_with_a_character_that_no_output_can_hold_completes():
+    desk = durable("desk.v1", agents.Agent("clerk"))
+    with TestHost([desk], models={"openai": ["a\0b"]}) as host:
+        assert host.run_to_end(host.turn(desk, "ana", Prompt(prompt="Hi."))).text == "a\ufffdb"

@@ -105,7 +105,15 @@ async function takeTurn<Item extends object>(step: AdaptedStep, adapter: Adapter
     else conversation.replace(items)
     conversation.setState(withCause('The context cannot be kept for the next turn', () => state(last)))
   }
-  return output === undefined ? { text } : { text, output }
+  return withoutNul(output === undefined ? { text } : { text, output })
+}
+
+/** A model can write U+0000, which no output may contain. */
+function withoutNul<T>(output: T): T {
+  if (typeof output === 'string') return output.replaceAll('\0', '\uFFFD') as T
+  if (Array.isArray(output)) return output.map(withoutNul) as T
+  const isPlain = typeof output === 'object' && output !== null && Object.getPrototypeOf(output) === Object.prototype
+  return isPlain ? (Object.fromEntries(withoutNul(Object.entries(output))) as T) : output
 }
 
 /** Makes a context that is this run's own, and tells the step of the objects that every such context has. */
