@@ -38,9 +38,12 @@ internal sealed record AgentRunOutput(string Text, List<ToolApprovalRequestConte
     {
         // An agent's request appears as its output, and again as the workflow's own. The workflow takes an answer to the first for a new input.
         var own = updates[earlier..].FindAll(update => EventOf(update) == "RequestInfoEvent");
-        var requests = (isLegacy || own.Count == 0 ? updates[earlier..] : own)
-            .SelectMany(update => update.Contents)
-            .OfType<ToolApprovalRequestContent>();
+        // A workflow's output may repeat the conversation, with the requests that are settled.
+        var requests = (
+            isLegacy ? updates[earlier..]
+            : own.Count > 0 ? own
+            : updates[earlier..].FindAll(update => EventOf(update) != "WorkflowOutputEvent")
+        ).SelectMany(update => update.Contents).OfType<ToolApprovalRequestContent>();
         var outputs = prefersOutputs ? updates.FindAll(IsOutput) : [];
         // The updates of concurrent agents are interleaved.
         var inOrder = (outputs.Count > 0 ? outputs : updates).GroupBy(update => (update.AgentId, update.ResponseId)).SelectMany(one => one);

@@ -73,6 +73,7 @@ internal sealed class DurableTools(DurableDefinition definition, AgentContext co
 
         RefuseBypassedCalls();
         var run = AIAgent.CurrentRunContext;
+        HandedOverCalls.Keep(run);
         var loop = run == enclosing.Value?.Run ? null : run?.Agent.GetService<FunctionInvokingChatClient>();
         if (enclosing.Value is not null && loop is not null)
         {

@@ -396,7 +396,11 @@ test.each(['openai-agents', 'ai'])('the diff of the manual for %s serves the age
   const names = ['faq', 'changeSeat', 'refund']
   const tools = Object.fromEntries(names.map(name => [name, aiTool({ inputSchema: Order, execute: () => 'Done.' })]))
   const serve = vi.fn()
-  const application = { triage: agentOf(...names.map(name => toolOf(name))), makeClerk: () => ({ model: aiModel, tools }), newBooking: () => ({}) }
+  const application = {
+    triage: agentOf(...names.map(name => toolOf(name))),
+    makeClerk: () => ({ model: aiModel, tools }),
+    newBooking: () => ({}),
+  }
 
   const code = `(async () => { ${added.join(';').replace(' as const', '')} })()`
   await runInNewContext(code, { ...application, serve, durable: framework === 'ai' ? durableAi : durable })
@@ -483,6 +487,21 @@ test('the one turn that finds a member of the context renamed says so', async ()
   }
 
   expect(says).toEqual([false, true, false])
+})
+
+const waiting = ofAgents([call('pay'), 'Done.'], agentOf(toolOf('pay', undefined, { needsApproval: true })), {
+  effects: { pay: 'irreversible' },
+  context: () => ({ [member]: '2A' }),
+})
+
+test('a waiting step that finds a member of the context renamed is held', async () => {
+  member = 'seat'
+  const run = await waiting.submit()
+  await host.questions(run)
+  member = 'place'
+
+  await expect(approve(run).then(() => host.runToEnd(run))).rejects.toThrow("renamed or removed 'seat'")
+  await host.cancel(run)
 })
 
 const garbled = ofAgents(['a\0b'], agentOf())

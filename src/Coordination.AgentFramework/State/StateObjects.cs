@@ -42,7 +42,9 @@ internal sealed class StateObjects(AgentContext context)
             throw new ArgumentException($"The agent already has state with the name '{name}'. Pass another name to State.", nameof(name));
         }
 
-        var given = new LiveValue(value, Options.GetTypeInfo(value.GetType()));
+        var contract = Options.GetTypeInfo(value.GetType());
+        var given = new LiveValue(value, contract);
+        StateMembers.Require(context.Session, name, [.. contract.Properties.Select(member => member.Name)]);
         var json = Stored.TryGetValue(name, out var entry)
             ? entry.First
             : JsonElement.Parse(

@@ -81,6 +81,7 @@ internal sealed class ContextRequests : IRequestHandler
             "random" => context.NextRandom(),
             "record" => context.Record<JsonElement?>(json.Text("name")).Value ?? JsonMembers.Null,
             "key" => context.EffectKey(json.Text("tool"), json.Texts("scope")),
+            "members" => RequireMembers(context, json),
             _ => null,
         };
         if (value is not null)
@@ -89,6 +90,12 @@ internal sealed class ContextRequests : IRequestHandler
         }
 
         return value is not null;
+    }
+
+    private static bool RequireMembers(AgentContext context, JsonElement json)
+    {
+        StateMembers.Require(context.Session, json.Text("name"), json.Texts("members"));
+        return true;
     }
 
     private static bool TryAwait(RemoteRequest request)

@@ -200,7 +200,7 @@ internal static class EffectsCommand
                         invocation.Output.Line(
                             (string.IsNullOrEmpty(effect.Scope) ? $"{effect.Tool}: {said}. " : $"{effect.Tool} ({effect.Scope}): {said}. ")
                                 + (
-                                    !isOver ? $"Step {effect.StepId} continues."
+                                    !isOver ? $"Step {effect.StepId} {(said == "compensate" ? "gives the call up" : "continues")}."
                                     : said == "compensate" ? "Compensation of its run was requested."
                                     : $"Its run has ended. To compensate it: `{PrintedCommand.Of("runs undo", effect.RunId)}`"
                                 )

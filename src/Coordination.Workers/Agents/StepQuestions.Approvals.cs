@@ -25,7 +25,7 @@ internal sealed partial class StepQuestions
     /// <summary>Asks about a call of a function that is marked as requiring approval.</summary>
     /// <returns>The call's number among equal ones, from 1; null if the person has rejected it.</returns>
     public Task<int?> ApproveAsync(string tool, IDictionary<string, object?>? arguments) =>
-        ApproveAsync(tool, arguments, declared.GetValueOrDefault(tool)?.ForCall(tool, JsonOf(arguments)) ?? new());
+        ApproveAsync(tool, arguments, (declared.GetValueOrDefault(tool) ?? new()).ForCall(tool, JsonOf(arguments)));
 
     /// <summary>Asks for a framework that makes the call later, so that the tool's own <see cref="ToolApproval"/> does not ask again.</summary>
     public async Task<bool> GrantAsync(string callId, string tool, IDictionary<string, object?>? arguments)

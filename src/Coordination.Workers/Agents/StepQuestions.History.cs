@@ -5,6 +5,8 @@ namespace Coordination.Workers;
 // A question is one of the step's waits, and its answer belongs to one request with one text.
 internal sealed partial class StepQuestions
 {
+    private const string UnusedNote = " The step has changed since the last such question, and has not made that call.";
+
     public Task<T> AskAsync<T>(string questionId, string question, QuestionTerms terms, CancellationToken cancellationToken) =>
         AskAsync<T>(questionId, question, terms, tool: null, cancellationToken);
 
@@ -54,7 +56,7 @@ internal sealed partial class StepQuestions
                 return added with
                 {
                     Key = added.Key ?? QuestionIds.Numbered(questionId, number),
-                    Value = request.Tool is null ? null : Again(number),
+                    Value = request.Tool is null ? null : Again(number) + (IsUnused(questionId, number - 1) ? UnusedNote : ""),
                 };
             },
             async call =>
@@ -82,6 +84,14 @@ internal sealed partial class StepQuestions
             cancellationToken
         );
     }
+
+    /// <summary>Whether a changed path has left an earlier question behind, and nothing was done after it.</summary>
+    private bool IsUnused(string questionId, int number) =>
+        session!.Scheduler is var scheduler
+        && number > 0
+        && scheduler.History.Find(QuestionIds.Numbered(questionId, number)) is { } earlier
+        && (earlier.IsWithdrawn || scheduler.Current.Scope.Replay.Matcher.IsUnmatched(earlier))
+        && !(scheduler.History.LastAct?.Number > earlier.Number);
 
     /// <summary>Without a history, only the id can bind the answer to the text and the subject.</summary>
     private async Task<T> AskWithoutHistoryAsync<T>(

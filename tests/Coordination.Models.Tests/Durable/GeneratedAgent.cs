@@ -82,7 +82,7 @@ internal sealed class GeneratedAgent
     /// <summary>Holds the conversation without the library, on one agent and one session.</summary>
     public async Task<List<string>> TalkDirectlyAsync()
     {
-        var agent = Build(Model, _ => new Cart(), Approving);
+        var agent = Build(Model.AsBuilder().Use(KeepingApprovedCalls).Build(), _ => new Cart(), Approving);
         var session = await agent.CreateSessionAsync();
         List<string> answers = [];
         foreach (var prompt in Prompts)
@@ -98,6 +98,23 @@ internal sealed class GeneratedAgent
 
     public override string ToString() =>
         $"seed {seed}: {Shape}, streams {Streams}, sub-agent {hasSubAgent}, middleware {hasMiddleware}, own loop {hasOwnLoop}, parallel {isParallel}";
+
+    /// <summary>By itself, the framework stores the result of another agent's approved call without the call, and providers refuse such a history.</summary>
+    private static Task KeepingApprovedCalls(
+        IEnumerable<ChatMessage> messages,
+        ChatOptions? options,
+        Func<IEnumerable<ChatMessage>, ChatOptions?, CancellationToken, Task> next,
+        CancellationToken cancellationToken
+    )
+    {
+        foreach (var message in AIAgent.CurrentRunContext!.RequestMessages)
+        {
+            message.AdditionalProperties = message.AdditionalProperties?.Clone();
+            message.AdditionalProperties?.Remove(AgentRequestMessageSourceAttribution.AdditionalPropertiesKey);
+        }
+
+        return next(messages, options, cancellationToken);
+    }
 
     private static void Change(int n)
     {

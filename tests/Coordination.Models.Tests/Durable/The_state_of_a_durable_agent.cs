@@ -1,4 +1,5 @@
 using Coordination.AgentFramework;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Agents.AI;
 using Microsoft.Extensions.AI;
@@ -59,6 +60,35 @@ public sealed class The_state_of_a_durable_agent
 
         (await host.JournalAsync(turn.RunId, "detail")).ShouldContain(detail => detail.Contains("no longer has the member 'count'"));
         await host.SendAsync("And on").TextAsync();
+    }
+
+    [Fact]
+    public async Task Holds_a_waiting_step_that_finds_a_member_renamed_until_a_person_lets_it_go_on()
+    {
+        var isRenamed = false;
+        await using var host = await StartAsync(scope =>
+        {
+            scope.State<object>(isRenamed ? new Meal() : new Ledger(), "state");
+            var change = new ApprovalRequiredAIFunction(AIFunctionFactory.Create((string query) => query, "change"));
+            return new ChatClientAgent(scope.Model(model), tools: [change, AIFunctionFactory.Create(() => "", "view")]);
+        });
+        var run = await host.Runs.SubmitAsync(DurableAgent.Contract("desk"), new DurableAgentInput("change:23A"));
+        var approval = (await host.Runs.WaitForQuestionAsync(run, Embedded.MaxWait)).ShouldNotBeNull();
+
+        isRenamed = true;
+        await host.Runs.AnswerAsync(approval.RunId, approval.StepId, approval.QuestionId, true, "ada");
+
+        OpenQuestion? hold = null;
+        await Eventually.Until(
+            async () =>
+                (hold = (await host.Runs.GetQuestionsAsync(approval.RunId)).FirstOrDefault(one => one.QuestionId != approval.QuestionId))
+                    is not null,
+            Embedded.MaxWait,
+            "the hold"
+        );
+        hold!.Question.ShouldContain("renamed or removed 'count'");
+        await host.Runs.AnswerAsync(hold.RunId, hold.StepId, hold.QuestionId, "continue", "ada");
+        (await host.EndAsync(hold.RunId)).Status.ShouldBe("completed");
     }
 
     [Fact]

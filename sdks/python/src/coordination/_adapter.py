@@ -147,11 +147,13 @@ class Execution:
             state = self._remembered | (self.interim_state() if self.interim_state else {}) | self._kept_context()
             current_scope().notes["conversationState"] = state
 
-    def report_lost(self, stored: Iterable[str], present: Collection[str]) -> None:
-        """Mark the run if a deployment has renamed or removed a member whose value an earlier turn has stored."""
-        for name in stored:
-            if name not in present:
-                self.ctx.missing(f"the stored value of the member {name!r}, which the agent's state no longer has")
+    async def lost_members(self, state: str, stored: Iterable[str], present: list[str]) -> list[str]:
+        """Return the stored members that a deployment has removed, and mark the run. A step that had one is held."""
+        await current_scope().request("members", name=state, members=present)
+        lost = [name for name in stored if name not in present]
+        for name in lost:
+            self.ctx.missing(f"the stored value of the member {name!r}, which the agent's state no longer has")
+        return lost
 
     async def make_context(self, remembered: JsonObject) -> Any:
         """Return the framework's context, with the data of the previous turn or of this step's first execution."""
@@ -163,7 +165,7 @@ class Execution:
                 f"All conversations would share one {type(context).__name__}. Let the option context make a new one."
             )
         self._members = _state.member_names(context)
-        self.report_lost(remembered.get("members", ()), self._members)
+        lost = await self.lost_members("context", remembered.get("members", ()), self._members)
         # What two contexts share, such as a store at module level, is not the conversation's.
         shared = _state.Snapshot([other])
         current_scope().start["shared"] = shared
@@ -171,6 +173,7 @@ class Execution:
         data = remembered.get("context") or await self.ctx.read("context", None, self._context.whole)
         try:
             _state.apply(data, [context])
+            _state.remove(context, lost)
         except _values.Unrecordable as error:
             raise PermanentFailure(f"The recorded context cannot be restored: {error}.") from None
         return context

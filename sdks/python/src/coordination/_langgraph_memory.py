@@ -56,6 +56,10 @@ class Memory:
         return renamed(history, ids), renamed(state, ids)
 
 
+def member_names(channels: Iterable[str]) -> list[str]:
+    return [name for name in channels if not _is_internal(name)]
+
+
 def updated(state: JsonObject, channels: Mapping[str, Any], updates: Iterable[object]) -> Json:
     """Return a stored state after these updates of the graph's values, without its messages."""
     graphs: dict[str, JsonObject] = _values.restore(state)

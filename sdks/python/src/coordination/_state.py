@@ -116,6 +116,10 @@ def member_names(value: object) -> list[str]:
     return [name for name in members if isinstance(name, str) and name[:1] != "_"] if isinstance(members, dict) else []
 
 
+def remove(value: object, names: Collection[str]) -> None:
+    _update(value, {}, names)
+
+
 def apply(changes: list[Json], roots: Sequence[object], is_skipped: Callable[[object], bool] = lambda _: False) -> None:
     """Repeat written changes in place. Raise `Unrecordable` if the roots lack an object that they name."""
     reader = _Reader(roots)

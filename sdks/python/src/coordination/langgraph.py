@@ -13,7 +13,7 @@ from langgraph.types import Command, StateSnapshot
 from . import _langgraph_tools, _values
 from ._adapter import Adapter, Execution
 from ._json import JsonObject, dump
-from ._langgraph_memory import MESSAGES, Memory, output_of, updated
+from ._langgraph_memory import MESSAGES, Memory, member_names, output_of, updated
 from ._langgraph_questions import Questions
 from ._own_code import reachable
 from ._scope import current_scope
@@ -100,7 +100,7 @@ class _Application:
         config = options.pop("config", {})
         config = config | {"configurable": config.get("configurable", {}) | {"thread_id": thread}}
         stored = remembered.get("graphs", {})
-        execution.report_lost(_values.restore(stored).get("", ()), graph.channels)
+        await execution.lost_members("state", _values.restore(stored).get("", ()), member_names(graph.channels))
         is_first = remembered.get("isFirst", not remembered)
         command: Any = await self._input(given, execution, is_first=is_first, has_values=bool(remembered))
         given_values = dict(command)

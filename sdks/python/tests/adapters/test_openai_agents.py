@@ -15,7 +15,7 @@ from pydantic import BaseModel
 from coordination import PermanentFailure, agent, current_key
 from coordination.adapters import Prompt
 from coordination.openai_agents import durable
-from coordination.testing import ProviderError, RunFailed, TestHost, ToolCall
+from coordination.testing import ProviderError, RunFailed, TestHost, TestHostError, ToolCall
 
 pytestmark = pytest.mark.usefixtures("tool")
 
@@ -348,7 +348,8 @@ def test_the_turn_after_a_failed_one_has_the_context_that_its_last_effect_has_le
 
 def test_the_one_turn_that_finds_a_member_of_the_context_renamed_says_so():
     names = ["seat"]
-    desk = durable("desk.v1", agents.Agent("clerk"), context=lambda: {names[0]: "2A"})
+    clerk = agents.Agent("clerk", instructions=lambda run, _: str(run.context))
+    desk = durable("desk.v1", clerk, context=lambda: {names[0]: "2A"})
     with TestHost([desk], models={"openai": ["One.", "Two.", "Three."]}) as host:
         turns = []
         for name in ("seat", "place", "place"):
@@ -357,6 +358,21 @@ def test_the_one_turn_that_finds_a_member_of_the_context_renamed_says_so():
             host.run_to_end(turns[-1])
 
         assert ["member 'seat'" in str(host.warnings(turn)) for turn in turns] == [False, True, False]
+        assert host.model_requests("openai")[1]["instructions"] == "{'place': '2A'}"
+
+
+def test_a_waiting_step_that_finds_a_member_of_the_context_renamed_is_held():
+    names = ["seat"]
+    clerk = agents.Agent("clerk", tools=[cancel])
+    desk = durable("desk.v1", clerk, effects={"cancel": "irreversible"}, context=lambda: {names[0]: "2A"})
+    with TestHost([desk], models={"openai": [ToolCall("cancel"), "Done."]}) as host:
+        run = host.submit(desk, Prompt(prompt="Cancel it."))
+        (approval,) = host.questions(run)
+        names[0] = "place"
+        host.answer(run, approval.id, True)
+
+        with pytest.raises(TestHostError, match="renamed or removed 'seat'"):
+            host.run_to_end(run)
 
 
 def test_one_context_for_all_conversations_is_refused():

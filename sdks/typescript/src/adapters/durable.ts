@@ -5,7 +5,7 @@ import { agent, SETTINGS, type Agent } from '../agents.ts'
 import type { Context } from '../context.ts'
 import type { JsonObject } from '../json.ts'
 import type { Schema } from '../schema.ts'
-import { speakers } from '../scope.ts'
+import { currentScope, speakers } from '../scope.ts'
 import { copyOfData, Snapshot, type Change } from '../snapshots.ts'
 import { withCause } from '../tool-contexts.ts'
 import { captureModels } from './capture.ts'
@@ -80,12 +80,14 @@ async function takeTurn<Item extends object>(step: AdaptedStep, adapter: Adapter
   const [context, fresh] = await contextOf(step, step.options.context ?? (() => undefined))
   const [presets, preset] = await contextOf(step, () => adapter.presets)
   const members = Array.isArray(context) ? [] : Object.keys(context ?? {})
-  for (const lost of kept.members?.filter(member => !members.includes(member)) ?? [])
-    ctx.missing(`the stored value of the member '${lost}', which the agent's state no longer has`)
+  if (context) await currentScope().request('members', { name: 'context', members })
+  const lost = kept.members?.filter(member => !members.includes(member)) ?? []
+  for (const member of lost) ctx.missing(`the stored value of the member '${member}', which the agent's state no longer has`)
   // The first context may have a random id or the time.
   const recorded = () => ctx.read('context', {}, () => fresh.changes(true)) as Promise<Change[]>
   const first = kept.context ?? (fresh.hasData ? await recorded() : [])
   withCause("The kept data does not fit the agent's context", () => (fresh.apply(first), preset.apply(kept.presets ?? [])))
+  for (const member of lost) Reflect.deleteProperty(Object(context), member)
 
   const state = (agent?: string): Kept => ({
     agent,

@@ -6,7 +6,7 @@ namespace Coordination.Workers;
 /// <summary>
 /// Decides whether a changed prompt keeps its recorded answer, and watches what the step then does (decision 46):
 /// 1. a prompt may differ in dates, times and ids that come from neither the input nor an earlier result;
-/// 2. it may also differ in its instructions, if the answer calls a tool with arguments or a recorded act follows it. That marks the run;
+/// 2. it may also differ in its instructions, if the answer leads to a tool call with arguments or a recorded act follows it. That marks the run;
 /// 3. the step is held before a new call or its result has a value that only the new prompt had.
 /// The caller holds the scheduler's lock, except for <see cref="ObjectionToResult"/>.
 /// </summary>
@@ -166,8 +166,24 @@ internal sealed class ChangedPrompts(StepScheduler step, RecordedResults results
         return Array.TrueForAll(own, keys.Contains);
     }
 
-    private bool CallsTool(RequestState prompt) =>
-        Values.AnswerOf(prompt.Request).Any(content => content.At("arguments").AsMembers().Any());
+    /// <summary>A call without arguments, such as a handoff, names nothing itself. It counts if the answer that follows it does.</summary>
+    private bool CallsTool(RequestState prompt)
+    {
+        var calls = Values.AnswerOf(prompt.Request).Where(content => content.At("$type").AsString() == "functionCall").ToList();
+        return calls.Exists(call => call.At("arguments").AsMembers().Any())
+            || (
+                calls.Count > 0
+                && History.Named(RequestKind.Model, JournalKind.ModelName).FirstOrDefault(next => Follows(next.Request, prompt)) is { } next
+                && HasAnswer(next)
+                && CallsTool(next)
+            );
+    }
+
+    private bool Follows(Request request, RequestState prompt) =>
+        request.Number > prompt.FirstCompletedAfter
+        && request.Scope == prompt.Request.Scope
+        && (request.Branch ?? "").StartsWith(prompt.Request.Branch ?? "", StringComparison.Ordinal)
+        && History.Find(request.Number) is { IsWithdrawn: false, IsExcused: false };
 
     private KeptAnswer Compare(RequestState recorded, Request request) => new(recorded, request, Outlines.PartsOf(recorded.Request));
 
@@ -182,13 +198,7 @@ internal sealed class ChangedPrompts(StepScheduler step, RecordedResults results
 
     /// <summary>Returns the first act that the step has begun after it had got an answer.</summary>
     private Request? ActAfter(RequestState prompt) =>
-        History.Acts.FirstOrDefault(act =>
-            act.Number > prompt.FirstCompletedAfter
-            && act.Scope == prompt.Request.Scope
-            && (act.Branch ?? "").StartsWith(prompt.Request.Branch ?? "", StringComparison.Ordinal)
-            && History.Find(act.Number) is { IsWithdrawn: false, IsExcused: false }
-            && step.Settings.MayHaveActed(act)
-        );
+        History.Acts.FirstOrDefault(act => Follows(act, prompt) && step.Settings.MayHaveActed(act));
 
     /// <summary>Finds a kept answer that may belong to this new prompt instead: one that fits it better, or a parallel call's that fits it as well.</summary>
     private Nondeterminism? Rival(Request request) =>
