@@ -82,6 +82,31 @@ public sealed class When_a_deployment_changes_an_undo : IDisposable
         next.Undone.ShouldBe(["book", "pay"]);
     }
 
+    [Fact]
+    public async Task A_new_definition_finishes_an_undo_that_has_failed_under_the_old_one()
+    {
+        var (old, next) = (
+            new Build { Undos = ["pay", "book"], Broken = "pay" },
+            new Build { Undos = ["pay", "book"], Definition = "shop-2" }
+        );
+        var run = await SubmitAndStopAsync(old);
+        await using (var engine = await Engine.StartAsync(folder.FullName, old.AddTo))
+        {
+            await engine.Runs.CancelAsync(run, "ada", cancellationToken: Token);
+            await Engine.UntilAsync(async () => await engine.Runs.GetAsync(run, Token) is { IsTerminal: true }, "the undo has failed");
+        }
+
+        await using var fixedEngine = await Engine.StartAsync(folder.FullName, next.AddTo);
+        await fixedEngine.Runs.UndoAsync(run, "ada", cancellationToken: Token);
+        await Engine.UntilAsync(
+            async () => await fixedEngine.Runs.GetAsync(run, Token) is { StandingActs: [] } || await fixedEngine.AwaitsDefinitionAsync(run),
+            "the undo ends or waits"
+        );
+
+        old.Undone.ShouldBe(["book"]);
+        next.Undone.ShouldBe(["pay"]);
+    }
+
     [Theory]
     [InlineData("pay book", "shop-1", StepOutcome.CanStart)]
     [InlineData("pay", "shop-1", StepOutcome.Fails)]
@@ -134,6 +159,8 @@ public sealed class When_a_deployment_changes_an_undo : IDisposable
 
         public string Definition { get; init; } = "shop-1";
 
+        public string? Broken { get; init; }
+
         public List<string> Undone { get; } = [];
 
         public void AddTo(IServiceCollection services) =>
@@ -155,7 +182,7 @@ public sealed class When_a_deployment_changes_an_undo : IDisposable
 
         private Task ReverseAsync(PerformedEffect effect, string key, CancellationToken cancellationToken)
         {
-            build.Undone.Add(effect.Tool);
+            build.Undone.Add(effect.Tool == build.Broken ? throw new PermanentFailure("A bug.") : effect.Tool);
             return Task.CompletedTask;
         }
     }

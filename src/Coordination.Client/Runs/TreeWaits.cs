@@ -22,6 +22,9 @@ internal sealed record TreeWait(string Reason, string Text, WaitActor Actor, Dat
     /// <summary>Begins the id of the question about a call that matches no trusted fact. The caller may be the attacker, so it is for an operator.</summary>
     public const string UnmatchedCallPrefix = "unmatched-call:";
 
+    /// <summary>Begins the id of the question whether an irreversible effect is called again after a refusal.</summary>
+    public const string RefusedCallPrefix = "refused-call:";
+
     /// <summary>Tells the library's own questions from those of an agent.</summary>
     public static TreeWait ForAnswer(string questionId, DateTimeOffset? endsAt) =>
         questionId[..(questionId.IndexOf(':', StringComparison.Ordinal) + 1)] switch
@@ -39,6 +42,7 @@ internal sealed record TreeWait(string Reason, string Text, WaitActor Actor, Dat
                 WaitActor.Operator,
                 endsAt
             ),
+            RefusedCallPrefix => new(HumanInput, "an operator to allow another call after a refusal", WaitActor.Operator, endsAt),
             _ when questionId == InputRequired.MoreRunsQuestion => new(
                 MoreRuns,
                 "an operator to allow more child runs",

@@ -72,6 +72,7 @@ internal sealed record ReleaseDefaults(string Release)
             ReadsLateSettings = true,
             MatchesRequests = true,
             TrustsRefusals = true,
+            RepeatsOnlyDeclaredFailures = true,
             KeepsScalarsOfResponses = true,
             ComparesResumedSteps = true,
             OutlinesPrompts = true,
@@ -157,6 +158,12 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether a client library's exception proves a failure if the worker has seen all requests refused.</summary>
     public bool TrustsRefusals { get; private init; }
+
+    /// <summary>
+    /// Whether an irreversible function is called again only if it has declared that nothing was executed, or a person allows it. Otherwise it is enough
+    /// that the worker has seen all its requests refused.
+    /// </summary>
+    public bool RepeatsOnlyDeclaredFailures { get; private init; }
 
     /// <summary>Whether a step fails if it repeats an effect without saying whether that is a loop or a retry. Otherwise the run is marked.</summary>
     public bool RefusesRepeatedEffects { get; private init; }

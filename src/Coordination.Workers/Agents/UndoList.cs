@@ -64,7 +64,7 @@ public sealed class UndoList
             entries.TryAdd(tool, (effectClass, FailForRemovedUndo));
         }
 
-        var owed = effects.All.Where(effect => entries.ContainsKey(effect.Tool)).Reverse().ToLookup(MustWait);
+        var owed = InOrder(effects, context).Where(effect => entries.ContainsKey(effect.Tool)).ToLookup(MustWait);
         List<EffectFailure> failures = [];
         foreach (var effect in owed[false])
         {
@@ -74,17 +74,15 @@ public sealed class UndoList
         if (owed[true].Any())
         {
             var keys = owed[true].Select(effect => effect.Key).ToHashSet(StringComparer.Ordinal);
-            var current = (await context.Session.CurrentEffectsOfStepAsync()).All.Where(effect => keys.Contains(effect.Key)).ToList();
+            var current = InOrder(await context.Session.CurrentEffectsOfStepAsync(), context)
+                .Where(effect => keys.Contains(effect.Key))
+                .ToList();
             // Waiting for all of them gives every replay the same order.
-            if (current.Find(effect => effect.IsInDoubt) is { } open)
-            {
-                throw new PermanentFailure(
-                    $"The effect '{open.Tool}' may not have happened, so it was not undone. Resolve it, and run `coordination runs undo`.",
-                    ReasonCode.InDoubt
-                );
-            }
-
-            foreach (var effect in Enumerable.Reverse(current))
+            RequireKnownOutcomes(
+                current,
+                isRequested: context.Session.Settings.Command is CompensateCommand { RequestedAfterAttempt: not null }
+            );
+            foreach (var effect in current)
             {
                 await UndoAsync(effect, context, failures);
             }
@@ -92,7 +90,33 @@ public sealed class UndoList
 
         if (failures is [var first, ..])
         {
-            ExceptionDispatchInfo.Throw(first);
+            ExceptionDispatchInfo.Throw(failures.Find(failure => failure.Code == ReasonCode.InDoubt) ?? first);
+        }
+    }
+
+    /// <summary>An earlier build may have had other undos or another order, so the calls that it has begun come first.</summary>
+    private static IEnumerable<PerformedEffect> InOrder(PerformedEffects effects, AgentContext context)
+    {
+        var begun = context.Session.BegunUndos().Index().ToLookup(one => one.Item, one => one.Index);
+        return effects.LatestFirst.OrderBy(effect => begun[effect.Key].FirstOrDefault(int.MaxValue));
+    }
+
+    /// <summary>The error result of an MCP tool cannot be resolved, so an operator's request for the undo says that the tool has acted.</summary>
+    private static void RequireKnownOutcomes(List<PerformedEffect> effects, bool isRequested)
+    {
+        string?[] problems =
+        [
+            !isRequested && effects.Find(effect => effect.HasErrorResult) is { } refused
+                ? $"The tool '{refused.Tool}' has answered with an error, so it was not undone. Check the target. If the tool has acted, run "
+                    + "`coordination runs undo`, and otherwise add --by-hand."
+                : null,
+            effects.Find(effect => effect is { IsInDoubt: true, HasErrorResult: false }) is { } open
+                ? $"The effect '{open.Tool}' may not have happened, so it was not undone. Resolve it, and run `coordination runs undo`."
+                : null,
+        ];
+        if (string.Join(' ', problems.OfType<string>()) is { Length: > 0 } problem)
+        {
+            throw new PermanentFailure(problem, ReasonCode.InDoubt);
         }
     }
 

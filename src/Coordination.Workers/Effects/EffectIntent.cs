@@ -19,6 +19,9 @@ internal sealed record EffectIntent
     /// <summary>The arguments as the function gets them, without the normalization of their text.</summary>
     public JsonElement GivenArgs { get; init; }
 
+    /// <summary>The arguments for the journal, if the canonical form has changed a text. An undo must get the text that the target has got.</summary>
+    public byte[]? VerbatimArgs { get; init; }
+
     /// <summary>Whether the call was admitted in such a way that its result supplies the facts of <see cref="EffectTool.Trusts"/>.</summary>
     public bool SuppliesFacts { get; init; }
 
@@ -117,6 +120,7 @@ internal sealed record EffectIntent
             Tool = tool,
             Args = canonical.Args,
             GivenArgs = given,
+            VerbatimArgs = forms.Length > 1 ? forms[^1] : null,
             ArgsHash = canonical.ArgsHash,
             Key = canonical.Key,
             ScopeText = string.Join(", ", tool.Scope.Zip(scope, (path, value) => $"{path}={value[0]}").Concat(named)),

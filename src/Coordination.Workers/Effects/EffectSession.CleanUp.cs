@@ -26,21 +26,19 @@ internal sealed partial class EffectSession
         DeclaredUndos.In(await settings.LoadStepJournal!(settings.Stop));
 
     /// <summary>Leaves the undoing of a step to a worker of the step's own definition, if this one lacks an undo that the step owes.</summary>
-    /// <remarks>Once the undoing has a journal, only the definition that wrote it can continue, so this check comes before its first record.</remarks>
     /// <exception cref="SuspendSignal">The undoing needs that worker.</exception>
     public async Task RequireUndosOfStepAsync(IReadOnlyCollection<string> undosOfBuild)
     {
-        if (Resumed.Count > 0)
-        {
-            return;
-        }
-
         var records = await settings.LoadStepJournal!(settings.Stop);
         if (DeclaredUndos.Removed(records, undosOfBuild) is not null)
         {
-            ledger.RequireDefinitionsOf(records);
+            ledger.RequireDefinitionsOf(records, further: []);
         }
     }
+
+    /// <summary>Returns the keys of the effects whose undos this session has begun, in that order.</summary>
+    public List<string?> BegunUndos() =>
+        [.. ledger.Where(_ => true).Select(undo => UntrustedJson.Parse(undo.Args)?.At(JournalKind.UndoScope).AsString())];
 
     /// <summary>Reads the effects of this session's step as they are now, with what operators have resolved.</summary>
     public async Task<PerformedEffects> CurrentEffectsOfStepAsync() =>

@@ -361,7 +361,10 @@ internal sealed partial class EffectSession
 
             var known = ledger.Find(intent.Key);
             var move = EffectRules.Next(known, intent, probe is not null, journal.Now);
-            move = move == EffectMove.Refuse && found && Repeated.MayCallAgain(intent, known!) ? EffectMove.Call : move;
+            move =
+                move == EffectMove.Refuse && found && Repeated.MayCallAgain(intent, known!) && doubts.AllowsRepeat(intent, known!)
+                    ? EffectMove.Call
+                    : move;
             await (settings.Offline?.AdmitAsync(intent, known, move) ?? Task.CompletedTask);
             switch (move)
             {

@@ -7,10 +7,14 @@ namespace Coordination.Workers;
 /// <summary>The effects of a step that have succeeded or are in doubt, from all its attempts. They include nested effects and a model's tool calls.</summary>
 public sealed class PerformedEffects
 {
-    private PerformedEffects(IReadOnlyList<PerformedEffect> all) => All = all;
+    private PerformedEffects(IReadOnlyList<PerformedEffect> all, IReadOnlyList<PerformedEffect> latestFirst) =>
+        (All, LatestFirst) = (all, latestFirst);
 
     /// <summary>The effects in the order of their first calls.</summary>
     public IReadOnlyList<PerformedEffect> All { get; }
+
+    /// <summary>The effects in the reverse order of their last calls.</summary>
+    internal IReadOnlyList<PerformedEffect> LatestFirst { get; }
 
     /// <summary>Returns the effects of the tool with this name, whatever their major version.</summary>
     public IReadOnlyList<PerformedEffect> Of(string tool) => [.. All.Where(effect => effect.Tool == tool)];
@@ -41,7 +45,10 @@ public sealed class PerformedEffects
             all.Add(new PerformedEffect(effect, effect.Elsewhere is { } reference ? await journal.ReadAsync(reference) : effect.Result));
         }
 
-        return new PerformedEffects(all);
+        var byKey = all.ToDictionary(effect => effect.Key, StringComparer.Ordinal);
+        var called = records.Where(record => record is { Kind: JournalKind.Intent, Key: not null }).Select(record => record.Key!);
+        var latestFirst = called.Reverse().Union(byKey.Keys, StringComparer.Ordinal).Select(byKey.GetValueOrDefault);
+        return new PerformedEffects(all, [.. latestFirst.OfType<PerformedEffect>()]);
     }
 }
 
@@ -68,7 +75,11 @@ public sealed class PerformedEffect
     public string Key => state.Key;
 
     /// <summary>Whether the call's outcome is unknown. It may have taken effect, or may still do so.</summary>
-    public bool IsInDoubt => state.Status != EffectStatus.Succeeded;
+    public bool IsInDoubt => state.Status != EffectStatus.Succeeded || HasErrorResult;
+
+    /// <summary>Whether an MCP tool has answered with an error, which proves neither that it has acted nor that it has not.</summary>
+    internal bool HasErrorResult =>
+        McpToolName.ServerOf(Tool) is not null && UntrustedJson.Parse(result)?.At("isError").ValueKind == JsonValueKind.True;
 
     /// <summary>The arguments and the result as JSON, as far as the journal has them.</summary>
     internal (byte[]? Arguments, byte[]? Result) Kept => (state.Args, result);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Coordination.Workers;
 
@@ -8,6 +9,10 @@ namespace Coordination.Workers;
 internal sealed record RecordedError(JsonElement? Thrown, bool IsUnexplained)
 {
     private const int MaxBytes = 32 * 1024;
+
+    /// <summary>Whether an irreversible function was refused, and has not declared that it has executed nothing else.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsUndeclared { get; init; }
 
     public static RecordedError? Read(byte[]? json) =>
         json is null ? null : JsonSerializer.Deserialize<RecordedError>(json, JsonSerializerOptions.Web);

@@ -144,12 +144,18 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
             || (status == EffectStatus.Unknown && EffectRules.MayRepeat(intent.Tool, verdict.Code, state.Failures + 1));
         var isRecorded =
             status == EffectStatus.Failed && (intent.Model is null || scope.ForeignError is not null) && journal.Defaults.RecordsErrors;
+        var recorded = isRecorded ? CallEvidence.Record(verdict, error, intent.Tool, scope) : null;
+        if (recorded is not null && nested is null)
+        {
+            recorded = recorded with { IsUndeclared = CallEvidence.NeedsDeclaration(error, intent.Tool, scope, journal.Defaults) };
+        }
+
         await RecordAsync(
             call,
             scope,
             WithCost(journal.Outcome(intent, status, verdict), intent, scope, isFree) with
             {
-                Result = isRecorded ? CallEvidence.Record(verdict, error, intent.Tool, scope)?.Write() : null,
+                Result = recorded?.Write(),
                 RetryAt =
                     again || (status == EffectStatus.Unknown && intent.Tool.Class == EffectClass.Probed)
                         ? Exactly(journal.Now + delay)

@@ -243,7 +243,7 @@ internal sealed class EffectCalls(
         {
             Args =
                 ledger.Prompts is { } prompts && intent.Prompt is { } prompt ? prompts.Write(intent.Args, prompt.Value)
-                : intent.Args.Length <= MaxArgs ? intent.Args
+                : (intent.VerbatimArgs ?? intent.Args) is { Length: <= MaxArgs } args ? args
                 : null,
             CallScopes = intent.CallScopes,
             // Marks the intent of a paid tool for the ledger.

@@ -86,12 +86,43 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
         }
 
         settings.Logger.EffectInDoubt(intent.Tool.Id, settings.LoggedScopeOf(intent), known.QuestionId);
+        if (settings is { Command: CompensateCommand, UndoesEffects: true } && EffectScope.Current is null)
+        {
+            // The step's other effects can be undone meanwhile.
+            throw new EffectFailure(intent.Tool.Id, ReasonCode.InDoubt, retryable: false, detail: Question(intent, known, problem));
+        }
+
         throw suspension.Raise(
             new InputRequiredException(known.QuestionId, Question(intent, known, problem), EffectAnswer.SchemaOf<T>(), openFor: null)
             {
                 RefusesAnswer = problem is not null,
             }
         );
+    }
+
+    /// <summary>Whether the agent's code may repeat a call that has failed. After an undeclared refusal of an irreversible one, a person decides.</summary>
+    /// <exception cref="InputRequiredException">There is no answer yet.</exception>
+    public bool AllowsRepeat(EffectIntent intent, EffectState known)
+    {
+        if (RecordedError.Read(known.Result) is not { IsUndeclared: true })
+        {
+            return true;
+        }
+
+        var id = TreeWait.RefusedCallPrefix + Digest.Of($"{known.QuestionId} {intent.Ordinal}");
+        if (settings.Command is not ExecuteCommand || settings.Answers.GetValueOrDefault(id).ValueKind == JsonValueKind.False)
+        {
+            return false;
+        }
+
+        var which = intent.ScopeText.Length == 0 ? "" : $" ({intent.ScopeText})";
+        var question =
+            $"May the step call {intent.Tool.Id}{which} again? Its call at {known.CalledAt:u} has failed ({known.Detail?.TrimEnd('.')}). {CallEvidence.Unseen}";
+        return settings.Answers.GetValueOrDefault(id).ValueKind == JsonValueKind.True
+            ? true
+            : throw suspension.Raise(
+                new InputRequiredException(id, Text.Bounded(question, 2_000), AgentJson.SchemaOf<bool>(), openFor: null)
+            );
     }
 
     /// <summary>An effect that did not happen is called again, unless it would only meet the same permanent failure of a nested call.</summary>

@@ -102,6 +102,11 @@ internal sealed class RepeatedReversals(SessionSettings settings, StepJournal jo
         state.Request switch
         {
             { Kind: RequestKind.ChildRun, Name: var name } => MayReplace(name),
+            // An undo has failed in doubt, and a person has resolved it since.
+            { Key: { } key }
+                when settings.UndoesEffects
+                    && state.Completion is { Threw: true }
+                    && ledger.Find(key) is { Status: EffectStatus.Succeeded or EffectStatus.NotDone } => true,
             { Key: { } key } when ledger.Find(key) is { } known => IsStuck(known) && !(IsFollowed(known) && IsDeclared(known)),
             // A gate has refused the call.
             _ => state.Completion?.Failure is not null && !HasActedAfter(state),

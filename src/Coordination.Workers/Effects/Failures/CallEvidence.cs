@@ -6,7 +6,33 @@ namespace Coordination.Workers;
 /// <summary>Corrects the verdict on a function's error by what else the library knows of the call. Pure.</summary>
 internal static class CallEvidence
 {
-    public static CallVerdict Weigh(CallVerdict verdict, Exception error, EffectTool tool, EffectScope scope, ReleaseDefaults defaults)
+    /// <summary>Why the refusal of an irreversible effect's requests does not permit another call.</summary>
+    public const string Unseen =
+        "The worker has seen no request accepted, but cannot see a subprocess, a file or another library. "
+        + "A function that has executed nothing throws TransientFailure or PermanentFailure.";
+
+    public static CallVerdict Weigh(CallVerdict verdict, Exception error, EffectTool tool, EffectScope scope, ReleaseDefaults defaults) =>
+        WeighRequests(verdict, error, tool, scope, defaults) switch
+        {
+            { Certain: true, Retryable: true } weighed when NeedsDeclaration(error, tool, scope, defaults) => weighed with
+            {
+                Certain = false,
+                Detail = $"{weighed.Detail} {Unseen}".TrimStart(),
+            },
+            var weighed => weighed,
+        };
+
+    /// <summary>Whether only the function could say that the call may be made again, and has not.</summary>
+    public static bool NeedsDeclaration(Exception error, EffectTool tool, EffectScope scope, ReleaseDefaults defaults) =>
+        defaults.RepeatsOnlyDeclaredFailures && tool.Class == EffectClass.Irreversible && !scope.RollsBack && !IsDeclared(error);
+
+    private static CallVerdict WeighRequests(
+        CallVerdict verdict,
+        Exception error,
+        EffectTool tool,
+        EffectScope scope,
+        ReleaseDefaults defaults
+    )
     {
         if (verdict.Text is { } text && defaults.RecordsErrors)
         {

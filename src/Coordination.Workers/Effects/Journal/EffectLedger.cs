@@ -48,7 +48,9 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
         BegunAt = journal.Now;
         if (records.Count > 0)
         {
-            RequireDefinitionsOf(records);
+            // Undos are found by their effects' names, so another definition can finish them.
+            var isUndoing = settings is { Command: CompensateCommand, UndoesEffects: true } && records.All(IsOfUndoList);
+            RequireDefinitionsOf(records, isUndoing ? DefinitionsOf(records).Select(DefinitionMarks.Unmarked) : []);
             journal.Defaults = ReleaseDefaults.Find(DefinitionMarks.ReleaseOf(DefinitionsOf(records))!) ?? ReleaseDefaults.Original;
         }
 
@@ -87,14 +89,24 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
     }
 
     /// <exception cref="SuspendSignal">This worker cannot continue a definition that has written one of the records.</exception>
-    public void RequireDefinitionsOf(IReadOnlyList<JournalRecord> records)
+    public void RequireDefinitionsOf(IReadOnlyList<JournalRecord> records, IEnumerable<string> further)
     {
-        var known = DefinitionMarks.Spellings([settings.Definition, .. settings.ContinuesFrom], settings.KnownDefaults).ToList();
+        string[] definitions =
+        [
+            settings.Definition,
+            .. settings.ContinuesFrom,
+            .. further.SelectMany(one => (string[])[one, DefinitionMarks.Contained(one)]),
+        ];
+        var known = DefinitionMarks.Spellings(definitions, settings.KnownDefaults).ToList();
         if (DefinitionsOf(records).FirstOrDefault(definition => !DefinitionMarks.IsAmong(definition, known)) is { } other)
         {
             throw new SuspendSignal(new Wait.CompatibleWorker(null, DefinitionMarks.WithoutHistory(other)));
         }
     }
+
+    /// <summary>An earlier build may have compensated the step with code of its own.</summary>
+    private static bool IsOfUndoList(JournalRecord record) =>
+        record.Kind != JournalKind.Intent || record.Tool?.StartsWith(JournalKind.UndoTool(""), StringComparison.Ordinal) is true;
 
     private static IEnumerable<string> DefinitionsOf(IEnumerable<JournalRecord> records) =>
         records.Select(record => record.Definition ?? "").Distinct(StringComparer.Ordinal);
