@@ -69,6 +69,17 @@ public sealed class An_irreversible_effect : IDisposable
         ((await test.RunToEndAsync(run, Token)).Status, spooled).ShouldBe((status, mails));
     }
 
+    [Fact]
+    public async Task That_was_refused_is_not_repeated_by_a_rerun_unasked()
+    {
+        await using var test = await StartAsync(context => MailAsync(context, 402));
+        var run = await test.RunToEndAsync(await SubmitAsync(test), Token);
+
+        var again = await test.RunToEndAsync(await test.Runs.RunAgainAsync(run.RunId, "mailer", cancellationToken: Token), Token);
+
+        (again.Status, spooled).ShouldBe(("rejected", 1));
+    }
+
     private static async Task<OpenQuestion> QuestionAsync(CoordinationTestHost test, Guid run)
     {
         await test.AdvanceAsync(TimeSpan.FromMinutes(2), Token);

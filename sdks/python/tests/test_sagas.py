@@ -216,3 +216,33 @@ def test_a_lifespan_surrounds_all_steps_on_their_event_loop() -> None:
         assert host.run_to_end(host.submit(user, Trip(city="Oslo")))
 
     assert events[1:] == ["closed"]
+
+
+def test_an_effect_with_an_undo_survives_the_renaming_of_its_declared_class():
+    class Receipt(Model):
+        number: int
+
+    classes, refunded = [type("Before", (Receipt,), {})], []
+
+    @agent("till.v1")
+    async def till(order: dict[str, int], ctx: Context) -> None:
+        async def charge(key: str) -> Receipt:
+            return classes[0](number=7)
+
+        receipt = await ctx.effect("charge", "keyed", order, charge, returns=classes[0])
+        await ctx.ask("go", "Go on?", bool)
+        raise PermanentFailure(f"Receipt {receipt.number} is void.")
+
+    @till.undo("charge", "keyed")
+    async def refund(charged: PastEffect, key: str) -> None:
+        refunded.append(charged.result_as(Receipt).number)
+
+    with TestHost([till]) as host:
+        run = host.submit(till, {})
+        host.questions(run)
+        classes[0].__qualname__ = "After"
+        host.answer(run, "go", True)
+        with pytest.raises(RunFailed, match="Receipt 7 is void"):
+            host.run_to_end(run)
+
+    assert refunded == [7]

@@ -81,6 +81,9 @@ internal static partial class JournalKind
     public const string RandomTool = "random";
     public const string SleepTool = "sleep";
 
+    /// <summary>The member of a failed outcome's result that marks a refusal after which an irreversible function may still have acted.</summary>
+    public const string UndeclaredMember = "isUndeclared";
+
     /// <summary>The code of a decision with <see cref="ReversingChildTool"/> whose child run has failed.</summary>
     public const string FailedChildCode = "failed";
 

@@ -41,6 +41,7 @@ internal abstract class RerunReads
             .SelectMany(account => account.Standing)
             .Where(act => !act.IsIdempotent)
             .Select(act => (act.RunId, StepId: act.StepId!, Tool: act.Tool!))
+            .Concat(await RefusedAsync([.. family.Union(related.Select(one => one.RunId))], cancellationToken))
             .Distinct()
             .OrderBy(effect => effect.Tool, StringComparer.Ordinal)
             .ToList();
@@ -96,6 +97,22 @@ internal abstract class RerunReads
             ),
             cancellationToken
         );
+
+    /// <summary>Reads the irreversible effects that were refused, and whose functions have not declared that they have executed nothing else.</summary>
+    private async Task<IEnumerable<(Guid RunId, string StepId, string Tool)>> RefusedAsync(Guid[] runs, CancellationToken cancellationToken)
+    {
+        var outcomes = await QueryAsync(
+            $"""
+            SELECT e.run_id, e.step_id, e.tool, j.result FROM coordination.effect e
+            JOIN coordination.effect_journal j ON j.run_id = e.run_id AND j.effect_key = e.effect_key AND j.kind = {JournalKind.Outcome}
+            WHERE e.run_id {runs:in} AND e.class = 'irreversible' AND e.status = 'failed' AND NOT e.compensating
+            """,
+            row =>
+                (Effect: (row.Id("run_id"), row.Text("step_id"), row.Text("tool")), Error: UntrustedJson.Parse(row.BytesOrNull("result"))),
+            cancellationToken
+        );
+        return outcomes.Where(one => one.Error?.At(JournalKind.UndeclaredMember).ValueKind == JsonValueKind.True).Select(one => one.Effect);
+    }
 
     private Task<RunAccount> AccountAsync(Guid runId, CancellationToken cancellationToken) =>
         RunAccount.ReadAsync(Dialect, runId, (query, read) => QueryAsync(query, read, cancellationToken));

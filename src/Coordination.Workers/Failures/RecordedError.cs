@@ -11,7 +11,7 @@ internal sealed record RecordedError(JsonElement? Thrown, bool IsUnexplained)
     private const int MaxBytes = 32 * 1024;
 
     /// <summary>Whether an irreversible function was refused, and has not declared that it has executed nothing else.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonPropertyName(JournalKind.UndeclaredMember), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsUndeclared { get; init; }
 
     public static RecordedError? Read(byte[]? json) =>

@@ -47,15 +47,24 @@ public sealed class An_effect_behind_a_resilience_handler : IDisposable
         (end, provider.Acts.Count + other.Acts.Count).ShouldBe((Trial.Done, 1));
     }
 
-    [Theory, InlineData("inside"), InlineData("outside"), InlineData("absent")]
-    public async Task Is_sent_again_after_a_rate_limit(string position)
+    [Theory]
+    [InlineData("inside", EffectClass.Keyed, Trial.Done, 1)]
+    [InlineData("inside", EffectClass.Irreversible, Trial.InDoubt, 0)]
+    [InlineData("outside", EffectClass.Irreversible, Trial.Done, 1)]
+    [InlineData("absent", EffectClass.Irreversible, Trial.Done, 1)]
+    public async Task Is_sent_again_after_a_rate_limit_unless_that_takes_another_call_of_an_irreversible_function(
+        string position,
+        EffectClass effectClass,
+        string expected,
+        int acts
+    )
     {
         using var provider = new Provider(Fate.Limited);
         using var http = Client(position, Retrying);
 
-        var end = await new Trial(EffectClass.Irreversible).RunAsync(token => PostAsync(http, provider, hasBody: true, token));
+        var end = await new Trial(effectClass).RunAsync(token => PostAsync(http, provider, hasBody: true, token));
 
-        (end, provider.Acts.Count).ShouldBe((Trial.Done, 1));
+        (end, provider.Acts.Count).ShouldBe((expected, acts));
     }
 
     [Theory]

@@ -115,19 +115,23 @@ public sealed class An_effect_that_uses_Stripe
         trial.Error!.InnerException.ShouldBeOfType<StripeException>().Message.ShouldBe("Declined.");
     }
 
-    [Fact]
-    public async Task Fails_after_a_rate_limit_and_a_decline_that_it_reports_in_its_own_words()
+    [Theory, InlineData(EffectClass.Keyed, Trial.Failed, 2), InlineData(EffectClass.Irreversible, Trial.InDoubt, 1)]
+    public async Task Ends_by_its_class_after_a_rate_limit_and_a_decline_that_it_reports_in_its_own_words(
+        EffectClass effectClass,
+        string expected,
+        int requests
+    )
     {
         using var provider = new Provider(Fate.Limited, Fate.Declined);
         using var http = Client(hasHandler: true);
 
-        var end = await new Trial(EffectClass.Irreversible).RunAsync(async token =>
+        var end = await new Trial(effectClass).RunAsync(async token =>
         {
             await Record.ExceptionAsync(() => provider.ChargeAsync(http, token));
             throw new InvalidOperationException("The card does not work.");
         });
 
-        (end, provider.Keys.Count).ShouldBe((Trial.Failed, 2));
+        (end, provider.Keys.Count).ShouldBe((expected, requests));
     }
 
     [Fact]

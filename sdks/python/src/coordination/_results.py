@@ -42,7 +42,7 @@ def read(recorded: Json, declared: Any, annotated: Any = Any) -> Any:
     """Return a recorded result. `declared` converts it, and `annotated` only describes what the function returns."""
     if not (current_scope().has("keepsValueTypes") and _values.has_tags(recorded)):
         return load_recorded(recorded, declared or annotated)
-    value = _values.restore(recorded)
+    value = _values.restore(_values.without_lost_classes(recorded) if declared else recorded)
     try:
         return adapter(declared or Any).validate_python(value)
     except ValidationError:

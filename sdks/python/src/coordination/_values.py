@@ -64,6 +64,21 @@ def restore(written: Json) -> Any:
     raise Unrecordable(f"The recorded result has a {kind.__name__} that cannot be read.")
 
 
+def without_lost_classes(written: Json) -> Json:
+    """Write each value whose class a deployment has renamed as plain data, for a declared type to read."""
+    if isinstance(written, list):
+        return [without_lost_classes(item) for item in written]
+    if not isinstance(written, dict):
+        return written
+    members = {name: without_lost_classes(member) for name, member in written.items()}
+    if _TAG in written and members.keys() & {"json", "fields"}:
+        try:
+            class_named(written[_TAG])
+        except Unrecordable:
+            return members.get("json", members.get("fields"))
+    return members
+
+
 def has_tags(written: Json) -> bool:
     if isinstance(written, dict):
         return _TAG in written or any(map(has_tags, written.values()))

@@ -145,7 +145,7 @@ class Agent(Generic[In, Out]):
 
 def _past_effect(described: JsonObject) -> PastEffect:
     effect: PastEffect = load(described, PastEffect)
-    effect.result = _values.restore(effect.result)
+    effect.result = _values.restore(_values.without_lost_classes(effect.result))
     return effect
 
 
