@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Store;
+using Coordination.Testing;
 using Coordination.Workers;
 
 namespace Coordination.Gateway.Tests.Differential;
@@ -188,6 +189,28 @@ public sealed class Code_in_an_SDK(Code_in_an_SDK.Programs programs) : IClassFix
         (await trial.RunAsync()).End.ShouldBeNull();
 
         (await WarningsAsync(trial)).Length.ShouldBe(warnings);
+    }
+
+    [Theory, MemberData(nameof(Sdks))]
+    public async Task Asks_a_person_if_an_irreversible_function_finds_no_connection_or_is_repeated_after_a_refusal(string sdk)
+    {
+        var closed = $"'http://127.0.0.1:{FreePort.Next()}'";
+        var unreachable = Trial(
+            sdk,
+            $"async def mail(key):\n    await HTTP.post({closed})\nawait ctx.effect('mail', 'irreversible', None, mail)",
+            $"await ctx.effect('mail', 'irreversible', null, () => post({closed}))"
+        );
+        var repeated = Trial(
+            sdk,
+            "async def mail(key):\n    (await HTTP.post(URL + '/missing')).raise_for_status()\n"
+                + "for _ in 'ab':\n    try:\n        await ctx.effect('mail', 'irreversible', None, mail)\n    except httpx.HTTPStatusError:\n        pass",
+            "for (const _ of 'ab') try { await ctx.effect('mail', 'irreversible', null, () => post(url + '/missing')) } catch {}"
+        );
+
+        (await unreachable.RunAsync()).End.ShouldBeOfType<InputRequiredException>().Question.ShouldContain("cannot see a subprocess");
+        (await repeated.RunAsync())
+            .End.ShouldBeOfType<InputRequiredException>()
+            .Question.ShouldStartWith("May the step call mail@1 again?");
     }
 
     [Fact]
