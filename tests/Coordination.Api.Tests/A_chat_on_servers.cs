@@ -29,6 +29,9 @@ public sealed class A_chat_on_servers(A_chat_on_servers.Servers desk, ChatPage p
     public Task Keeps_a_turn_whose_child_run_has_acted() => chat.Keeps_a_turn_that_has_acted_or_is_open(">pay", "has acted");
 
     [Fact]
+    public Task Keeps_its_turns_after_a_refused_edit() => chat.Keeps_its_turns_if_an_edit_is_refused_at_an_admission_limit();
+
+    [Fact]
     public Task Lists_its_A2A_tasks() => new A_general_A2A_client(desk).Lists_its_tasks_by_state_and_page_as_in_section_3_1_4();
 
     [Fact]

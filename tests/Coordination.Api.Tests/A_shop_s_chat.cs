@@ -1,3 +1,6 @@
+using Coordination.Workers;
+using Microsoft.Extensions.DependencyInjection;
+
 namespace Coordination.Api.Tests;
 
 [Trait("tier", "ci")]
@@ -212,6 +215,36 @@ public sealed class A_shop_s_chat(ChatApplication desk, ChatPage page, A_shop_s_
         (await page.DoAsync("edit", new { text = "two" })).Error.ShouldNotBeNull().ShouldMatch($"TURN_KEPT.*{cause}");
 
         (await LoadAsync("plain")).Parts.ShouldBe(before.Parts);
+    }
+
+    [Fact]
+    public async Task Keeps_its_turns_if_an_edit_is_refused_at_an_admission_limit()
+    {
+        await LoadAsync("plain");
+        await page.DoAsync("send", new { text = "one" });
+        var before = await page.DoAsync("send", new { text = "two" });
+        await desk.App.Services.GetRequiredService<AdmissionClient>().SetAsync(AdmissionScope.Caller, $"http:{subject}", "test", runs: 1);
+        await Eventually.Until(
+            async () => (await desk.As(subject).PostAsync("agents/clerk/runs", new { input = new { @do = "listen" } }))["code"] is not null,
+            ApiApplication.Deadline,
+            "the limit",
+            TestContext.Current.CancellationToken
+        );
+
+        (await page.DoAsync("edit", new { text = "three" })).Error.ShouldNotBeNull().ShouldContain("TOO_MANY_RUNS");
+
+        (await LoadAsync("plain")).Parts.ShouldBe(before.Parts);
+    }
+
+    [Theory, InlineData("operator", true), InlineData("", false)]
+    public async Task Names_the_standing_acts_of_a_failed_run_to_staff(string roles, bool isNamed)
+    {
+        var caller = desk.As(subject, roles);
+        var id = (await caller.PostAsync("agents/once/runs?wait=20", new { input = new { prompt = "pay fail" } }))["id"];
+
+        var run = await caller.GetAsync($"runs/{id}");
+
+        (run["status"], run.Text.Contains("These acts stand: call: pay@1 (done)")).ShouldBe(("failed", isNamed));
     }
 
     private static object[] Files(string mediaType, string url) =>

@@ -10,6 +10,8 @@ namespace Coordination.TestHost.Tests;
 public sealed class When_a_deployment_changes_an_undo : IDisposable
 {
     private static readonly AgentContract<Order, bool> Contract = new("shop");
+    private static readonly AgentContract<Order, bool> Caller = new("caller");
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("undo-");
 
@@ -134,6 +136,58 @@ public sealed class When_a_deployment_changes_an_undo : IDisposable
         journal.ShouldContain(record => record.Tool == JournalKind.WarningTool && record.Detail!.Contains("'pay' has no undo"));
     }
 
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("pya book", false)]
+    [InlineData("pay", false)]
+    [InlineData("", true)]
+    [InlineData("pay", true)]
+    public async Task An_operator_has_an_undo_run_that_a_later_build_has_added(string earlier, bool isChild)
+    {
+        var old = new Build { Undos = earlier.Split(' ', StringSplitOptions.RemoveEmptyEntries) };
+        var next = new Build { Undos = ["pay", "book"] };
+        Guid run;
+        await using (var engine = await Engine.StartAsync(folder.FullName, old.AddTo))
+        {
+            run = (await engine.Runs.SubmitAsync(isChild ? Caller : Contract, new(), cancellationToken: Token)).RunId;
+            await Engine.UntilAsync(async () => await engine.Runs.GetTreeQuestionsAsync(run, Token) is [_], "the step asks");
+            await engine.Runs.CancelAsync(run, "ada", cancellationToken: Token);
+            (await engine.Runs.WaitAsync(run, MaxWait, Token)).StandingActs.ShouldNotBeEmpty();
+            (await engine.PreviewUndoAsync(run)).ShouldNotBeNull().ShouldContain("nothing is left to compensate");
+        }
+
+        await using var deployed = await Engine.StartAsync(folder.FullName, next.AddTo);
+        await Engine.UntilAsync(async () => await deployed.PreviewUndoAsync(run) is null, "the build is announced");
+        await deployed.Runs.UndoAsync(run, "ada", cancellationToken: Token);
+
+        await UndoneAsync(deployed, run);
+        old.Undone.Concat(next.Undone).ShouldBe(["pay", "book"], ignoreOrder: true);
+    }
+
+    [Fact]
+    public async Task An_added_undo_also_reaches_a_step_that_was_compensated()
+    {
+        var (old, next) = (new Build { Undos = ["pay"] }, new Build { Undos = ["pay", "book"] });
+        Guid run;
+        await using (var engine = await Engine.StartAsync(folder.FullName, old.AddTo))
+        {
+            run = (await engine.Runs.SubmitAsync(Caller, new(), cancellationToken: Token)).RunId;
+            await Engine.UntilAsync(async () => await engine.Runs.GetTreeQuestionsAsync(run, Token) is [_], "the step asks");
+            var question = (await engine.Runs.GetTreeQuestionsAsync(run, Token))[0];
+            await engine.Runs.AnswerAsync(question.RunId, question.StepId, question.QuestionId, true, "ada", Token);
+            (await engine.Runs.WaitAsync(run, MaxWait, Token)).StandingActs.ShouldHaveSingleItem().ShouldStartWith("shop: book@1");
+        }
+
+        await using var deployed = await Engine.StartAsync(folder.FullName, next.AddTo);
+        await deployed.Runs.UndoAsync(run, "ada", cancellationToken: Token);
+
+        await UndoneAsync(deployed, run);
+        next.Undone.ShouldBe(["book"]);
+    }
+
+    private static Task UndoneAsync(Engine engine, Guid run) =>
+        Engine.UntilAsync(async () => await engine.Runs.GetAsync(run, Token) is { StandingActs: [], NotCompensated: [] }, "all is undone");
+
     private static Task<CoordinationTestHost> StartAsync(Build build) =>
         CoordinationTestHost.StartAsync(
             coordination => build.AddTo(coordination.Services),
@@ -163,14 +217,27 @@ public sealed class When_a_deployment_changes_an_undo : IDisposable
 
         public List<string> Undone { get; } = [];
 
-        public void AddTo(IServiceCollection services) =>
-            services.AddSingleton(this).AddAgent<Shop>(Contract, agent => agent.Definition = Definition);
+        public void AddTo(IServiceCollection services)
+        {
+            services.AddSingleton(this).AddAgent<FailingCaller>(Caller);
+            if (Undos is [])
+                services.AddAgent<BareShop>(Contract, agent => agent.Definition = Definition);
+            else
+                services.AddAgent<Shop>(Contract, agent => agent.Definition = Definition);
+        }
     }
 
-    private sealed class Shop(Build build) : IAgent<Order, bool>, IUndoingAgent
+    private sealed class FailingCaller(Build build) : IAgent<Order, bool>
     {
-        public void Undo(UndoList undo) => Array.ForEach(build.Undos, name => undo.Add(name, EffectClass.Keyed, ReverseAsync));
+        public async Task<bool> ExecuteAsync(Order input, AgentContext context, CancellationToken cancellationToken)
+        {
+            await context.CallAsync("shop", Contract, input, build.Undos is [] ? null : plan => plan.Compensate(), cancellationToken);
+            throw new PermanentFailure("Declined.");
+        }
+    }
 
+    private class BareShop : IAgent<Order, bool>
+    {
         public async Task<bool> ExecuteAsync(Order input, AgentContext context, CancellationToken cancellationToken)
         {
             await context.Effect("pay", EffectClass.Keyed, input, (_, _) => Task.CompletedTask);
@@ -179,6 +246,11 @@ public sealed class When_a_deployment_changes_an_undo : IDisposable
                 ? true
                 : throw new PermanentFailure("Declined.");
         }
+    }
+
+    private sealed class Shop(Build build) : BareShop, IUndoingAgent
+    {
+        public void Undo(UndoList undo) => Array.ForEach(build.Undos, name => undo.Add(name, EffectClass.Keyed, ReverseAsync));
 
         private Task ReverseAsync(PerformedEffect effect, string key, CancellationToken cancellationToken)
         {

@@ -47,8 +47,8 @@ internal sealed class ChatEndpoints(
         {
             var input = ChatText.InputOf(conversation.Tool, request.Text, request.Files);
             conversation = WithBody(conversation, request);
-            var id = await revisions.PrepareAsync(conversation, request, input, token);
-            var turn = await conversations.SendAsync(conversation, id, input, labels: null, token);
+            var (id, drop) = await revisions.PrepareAsync(conversation, request, input, token);
+            var turn = await conversations.SendAsync(conversation, id, input, labels: null, token, drop);
             return Respond(http, conversation, turn.RunId, shown: [], queued: turn.Status == TurnStatus.Queued ? turn : null);
         }
 

@@ -10,7 +10,7 @@ namespace Coordination.Api;
 /// Regenerates and edits. Both drop a turn and the later ones from the history, and send the message as a new turn. A message's id identifies
 /// one turn forever, so the new turn stores it with the number of the turn that it replaces.
 /// </summary>
-internal sealed partial class ChatRevisions(ToolCatalog catalog, IUnitOfWorkFactory units)
+internal sealed partial class ChatRevisions(IUnitOfWorkFactory units)
 {
     private const string Mark = " (replaces turn ";
     private const int MaxId = 170;
@@ -20,9 +20,9 @@ internal sealed partial class ChatRevisions(ToolCatalog catalog, IUnitOfWorkFact
     /// <summary>Returns the id under which the page knows a stored message.</summary>
     public static string PageIdOf(string stored) => Suffix().Replace(stored, "");
 
-    /// <summary>Returns the id under which to send a user's message, after it has dropped the turns that the request replaces.</summary>
-    /// <exception cref="ToolRefusal">One of those turns must stay.</exception>
-    public async Task<string> PrepareAsync(
+    /// <summary>Returns the id under which to send a user's message, and what drops the turns that it replaces in the commit that stores it.</summary>
+    /// <exception cref="ToolRefusal">The message cannot be replaced. The drop throws it too, if one of those turns must stay.</exception>
+    public async Task<(string Id, Func<IUnitOfWork, Task>? Drop)> PrepareAsync(
         CallerConversation conversation,
         UiRequest request,
         JsonElement input,
@@ -31,22 +31,21 @@ internal sealed partial class ChatRevisions(ToolCatalog catalog, IUnitOfWorkFact
     {
         var id = ToolConversations.Checked(request.MessageId, "A message's id", 200);
         if (await LatestAsync(conversation, id, cancellationToken) is not { } turn)
-            return id;
+            return (id, null);
         var revises =
             request.Regenerates || (request.IsNamed && InputIdentity.Of(JsonElement.Parse(turn.Input)) != InputIdentity.Of(input));
         if (!revises)
             return turn.IsDropped
                 ? throw Kept("The message was replaced by a regeneration or an edit. Load the messages again.")
-                : turn.MessageId;
+                : (turn.MessageId, null);
         if (id.Length > MaxId)
             throw Kept($"Only a message with an id of up to {MaxId} characters can be regenerated or edited.");
-        // A repeat finds the turn dropped if its first request has ended before the new turn was stored.
-        if (!turn.IsDropped)
-        {
-            _ = (await catalog.ResolveAsync(conversation.Tool, cancellationToken)).PlanFor(input, conversation.Caller.InputName);
-            await DropAsync(conversation, turn, onlyIfLast: !request.IsNamed, cancellationToken);
-        }
-        return $"{id}{Mark}{turn.Number})";
+        var next = $"{id}{Mark}{turn.Number})";
+        // The turn is dropped already if a host has rejected its replacement.
+        return (
+            next,
+            turn.IsDropped ? null : work => DropAsync(work, conversation, turn, next, onlyIfLast: !request.IsNamed, cancellationToken)
+        );
     }
 
     private async Task<Turn?> LatestAsync(CallerConversation conversation, string id, CancellationToken cancellationToken)
@@ -79,13 +78,18 @@ internal sealed partial class ChatRevisions(ToolCatalog catalog, IUnitOfWorkFact
                 : null;
     }
 
-    private async Task DropAsync(CallerConversation conversation, Turn first, bool onlyIfLast, CancellationToken cancellationToken)
+    private async Task DropAsync(
+        IUnitOfWork work,
+        CallerConversation conversation,
+        Turn first,
+        string next,
+        bool onlyIfLast,
+        CancellationToken cancellationToken
+    )
     {
         if (conversation.Tool.Plan.Steps[0].Records is { Count: > 0 })
             throw Kept("The agent's turns can change shared records, so they cannot be replaced. Send a new message.");
-        await using var work = units.Create();
-        await ConversationTurns.LockConversationAsync(work, first.RunId, cancellationToken);
-        Sql areReplaced = $"conversation_id = {first.ConversationId} AND number >= {first.Number} AND NOT dropped";
+        Sql areReplaced = $"conversation_id = {first.ConversationId} AND number >= {first.Number} AND NOT dropped AND message_id <> {next}";
         var turns = await work.QueryAsync(
             $"""
             SELECT t.run_id, t.status, t.admitted, t.prior_state, r.requester, r.tenant, c.history_from >= {first.Number} AS has_replaced,
@@ -128,10 +132,8 @@ internal sealed partial class ChatRevisions(ToolCatalog catalog, IUnitOfWorkFact
             """
         );
         work.Execute($"UPDATE coordination.conversation_turn SET dropped = TRUE, added = NULL, prior_state = NULL WHERE {areReplaced}");
-        await audit.CommitAsync(
-            work,
-            ToolConversations.Entry(conversation.Caller, conversation.Tool, AuditKind.ConversationRevise, first.RunId),
-            cancellationToken
+        work.Execute(
+            audit.Line(ToolConversations.Entry(conversation.Caller, conversation.Tool, AuditKind.ConversationRevise, first.RunId))
         );
     }
 

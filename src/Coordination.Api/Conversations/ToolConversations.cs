@@ -47,7 +47,8 @@ internal sealed class ToolConversations(
         string? messageId,
         JsonElement input,
         IReadOnlyList<KeyValuePair<string, string>>? labels,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        Func<IUnitOfWork, Task>? accompany = null
     )
     {
         var (caller, id) = (conversation.Caller, Checked(messageId, "A message's id", 200));
@@ -56,7 +57,7 @@ internal sealed class ToolConversations(
         if (turn is null || (turn.Status == TurnStatus.Rejected && runs.ReusesRejectedIds))
         {
             using var slot = waits.TryTake(caller);
-            var runId = await StoreAsync(conversation, id, input, labels, cancellationToken);
+            var runId = await StoreAsync(conversation, id, input, labels, accompany, cancellationToken);
             await AwaitAdmissionAsync(runId, slot is null ? TimeSpan.Zero : UsualAdmission, cancellationToken);
             turn =
                 await FindByMessageAsync(conversation, id, cancellationToken)
@@ -141,6 +142,7 @@ internal sealed class ToolConversations(
         string messageId,
         JsonElement input,
         IReadOnlyList<KeyValuePair<string, string>>? labels,
+        Func<IUnitOfWork, Task>? accompany,
         CancellationToken cancellationToken
     )
     {
@@ -167,7 +169,10 @@ internal sealed class ToolConversations(
             var json = WholeJson.Of(input).GetRawText();
             ConversationRules.CheckInput(json);
             var hashes = InputIdentity.HashesOf(input, typeof(JsonElement));
-            var turn = new NewTurn(conversation.Stored, messageId, json, hashes, SubmitRules.LabelsOf(options) ?? []);
+            var turn = new NewTurn(conversation.Stored, messageId, json, hashes, SubmitRules.LabelsOf(options) ?? [])
+            {
+                Accompany = accompany,
+            };
             return await runs.SubmitTurnAsync(
                 turn,
                 plan,

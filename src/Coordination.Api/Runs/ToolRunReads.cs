@@ -152,6 +152,8 @@ internal sealed class ToolRunReads(Reads reads, RunWatch watch, RunClient runs, 
         var run = await ended.QueryAsync(id, cancellationToken) is [{ Status: not RunInfo.Rejected } found]
             ? found
             : await queries.FindAsync(id, cancellationToken);
+        if (withDetail && run is not null)
+            run = await queries.WithActsAsync(run, cancellationToken);
         return await OutcomeAsync(id, run, withDetail, cancellationToken) is { } outcome ? outcome with { Cost = run!.Cost.Total } : null;
     }
 

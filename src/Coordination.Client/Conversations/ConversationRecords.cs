@@ -21,6 +21,9 @@ internal sealed record NewTurn(
     public string? Submission { get; init; }
     public WhenBusy WhenBusy { get; init; }
     public ConversationBudget? Budget { get; init; }
+
+    /// <summary>Adds a change to the commit that stores the turn, under the conversation's lock. It may throw to refuse the turn.</summary>
+    public Func<Persistence.IUnitOfWork, Task>? Accompany { get; init; }
 }
 
 /// <summary>What became of a message. The outcomes are those of the database function <c>conversation_submit_with</c>.</summary>

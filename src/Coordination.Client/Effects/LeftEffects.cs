@@ -29,6 +29,10 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
     /// <summary>Whether an effect of an ended run can be resolved manually.</summary>
     public static bool IsInDoubt(string status) => status == "indoubt" || WithoutEnd.Contains(status, StringComparer.Ordinal);
 
+    /// <summary>Whether the effect of an ended run takes a verdict. One that was given up still takes the word of what has happened.</summary>
+    public static bool Takes(string status, EffectVerdict? verdict) =>
+        IsInDoubt(status) || (status == EnumNames.Of(EffectStatus.GivenUp) && verdict != EffectVerdict.Compensate);
+
     /// <summary>Marks the unfinished effects of cancelled attempts as in doubt. Returns the number of attempts that it examined.</summary>
     public async Task<int> AskAboutAsync(CancellationToken cancellationToken)
     {
@@ -83,7 +87,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
         }
 
         // A resolution is final: a later "did not happen" would release the guard of a business effect that was executed.
-        if (!IsInDoubt(EnumNames.Of(state.Status)) || state.Calls != effect.Calls)
+        if (!Takes(EnumNames.Of(state.Status), said.Verdict) || state.Calls != effect.Calls)
         {
             throw new GuardFailedException(Changed);
         }

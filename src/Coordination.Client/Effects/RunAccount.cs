@@ -2,16 +2,18 @@ using Coordination.Persistence;
 
 namespace Coordination.Client;
 
-/// <summary>An effect of a run or of one of its descendants that is done or in doubt, or a detached run that one of them has submitted.</summary>
-/// <param name="RunId">The run that has the effect, or the detached run.</param>
-/// <param name="StepId">Null for a detached run.</param>
-/// <param name="Tool">Null for a detached run.</param>
+/// <summary>An effect of a run or of one of its descendants that is done or in doubt, or another thing that they have left behind.</summary>
+/// <param name="RunId">The run that has the effect or has written the record, or else the detached or running one.</param>
+/// <param name="StepId">Null for a detached or running run.</param>
+/// <param name="Tool">Null unless it is an effect.</param>
 internal sealed record RunAct(Guid RunId, string? StepId, string? Tool)
 {
-    /// <summary>Null for a team, which learns only the steps and tools of other teams' effects.</summary>
+    public ActKind Kind { get; init; }
+
+    /// <summary>A team gets a stand-in, because it learns only the steps and tools of other teams' effects.</summary>
     public string? Key { get; init; }
 
-    /// <inheritdoc cref="Key"/>
+    /// <summary>An effect's scope, or the name of a shared record. A team gets neither.</summary>
     public string? Scope { get; init; }
 
     /// <summary>Whether it is harmless to repeat.</summary>
@@ -19,7 +21,7 @@ internal sealed record RunAct(Guid RunId, string? StepId, string? Tool)
 
     public bool IsInDoubt { get; init; }
 
-    /// <summary>Whether the clean-up of its step has completed. Only the agent knows which effects that clean-up has reversed.</summary>
+    /// <summary>Whether its step has completed a clean-up other than undos. Only the agent knows which effects that clean-up has reversed.</summary>
     public bool IsCleanedUp { get; init; }
 
     /// <summary>Its step, after the steps that have called its run. The path of a step's child run begins with that of the step.</summary>
@@ -38,20 +40,35 @@ internal sealed record RunAct(Guid RunId, string? StepId, string? Tool)
     {
         string?[] notes =
         [
-            IsInDoubt ? "in doubt" : "done",
+            Kind == ActKind.Record ? "written"
+            : IsInDoubt ? "in doubt"
+            : "done",
             IsReversal ? "as a reversal" : null,
             RunId == accountOf ? null : $"in child run {RunId}",
         ];
-        return Tool is null
-            ? $"detached run {RunId}"
-            : $"{Text.Bounded($"{StepId}: {Tool}", 200)} ({string.Join(", ", notes.OfType<string>())})";
+        var what = Tool ?? $"shared record {Scope}".TrimEnd();
+        return Kind switch
+        {
+            ActKind.DetachedRun => $"detached run {RunId}",
+            ActKind.RunningChild => $"child run {RunId}, which still runs",
+            _ => $"{Text.Bounded($"{StepId}: {what}", 200)} ({string.Join(", ", notes.OfType<string>())})",
+        };
     }
+}
+
+internal enum ActKind
+{
+    Effect,
+    Record,
+    RunningChild,
+    DetachedRun,
 }
 
 /// <summary>
 /// What a run and its descendants have left in the outside world. Every report of a run's acts reads this account:
 /// <list type="number">
-/// <item>An effect stands unless the compensation of its own step has completed, its declared undo has succeeded, or an operator has recorded its reversal.</item>
+/// <item>An effect stands unless its declared undo has succeeded, or an operator has recorded its reversal.</item>
+/// <item>A completed compensation other than undos reverses all effects and shared records of its own step.</item>
 /// <item>A clean-up, an unfinished compensation or the compensation of a calling step may have reversed an effect too, but only its agent knows which.
 /// Their calls are therefore listed beside the effects that they may have reversed.</item>
 /// </list>
@@ -75,7 +92,8 @@ internal sealed class RunAccount
         Standing = [.. acts[false].Where(act => act.Tool is not null)];
         var paths = Standing.SelectMany(act => PathsAbove(act.Path)).ToHashSet(StringComparer.Ordinal);
         Reversals = [.. acts[true].Where(act => paths.Contains(act.Reverses!))];
-        All = [.. Standing, .. Reversals, .. acts[false].Where(act => act.Tool is null)];
+        Undone = [.. rows.Reverse().Where(act => !act.IsReversal && undone.Contains((act.RunId, act.Key)))];
+        All = [.. Standing, .. Reversals, .. acts[false].Where(act => act.Tool is null).OrderBy(act => act.Kind)];
     }
 
     /// <summary>The standing effects, the oldest first.</summary>
@@ -84,17 +102,26 @@ internal sealed class RunAccount
     /// <summary>The calls that may have reversed some of the standing effects.</summary>
     public IReadOnlyList<RunAct> Reversals { get; }
 
-    /// <summary>The standing effects, the reversals and the detached runs.</summary>
+    /// <summary>The effects whose declared undos have succeeded.</summary>
+    public IReadOnlyList<RunAct> Undone { get; }
+
+    /// <summary>The standing effects, the reversals, the written records, the running child runs and the detached runs.</summary>
     public IReadOnlyList<RunAct> All { get; }
+
+    /// <summary>The written records and the running child runs.</summary>
+    public IEnumerable<RunAct> RecordsAndChildren => All.Where(act => act.Kind is ActKind.Record or ActKind.RunningChild);
 
     public bool IsCutOff { get; }
 
     /// <summary>The account as <see cref="Workers.RunInfo.StandingActs"/> has it.</summary>
-    public IReadOnlyList<string> Descriptions =>
-        [
-            .. All.Take(MaxDescribed).Select(act => act.Describe(runId)),
-            .. All.Count > MaxDescribed ? ["and more, which `coordination effects list` shows"] : Array.Empty<string>(),
-        ];
+    public IReadOnlyList<string> Descriptions => Describe(All);
+
+    /// <summary>The same without the names of records, which may be another team's.</summary>
+    public IReadOnlyList<string> DescriptionsForCaller => Describe(All.Select(act => act with { Scope = null }));
+
+    /// <summary>Selects the steps of a run whose reversal is their agent's undos.</summary>
+    public static Sql StepsWithUndos(Guid runId) =>
+        $"SELECT DISTINCT step_id FROM coordination.effect_journal WHERE run_id = {runId} AND tool = {JournalKind.UndoesTool}";
 
     public static async Task<RunAccount> ReadAsync(IUnitOfWorkFactory units, Guid runId, CancellationToken cancellationToken) =>
         new(runId, await units.QueryAsync(Query(units.Dialect, runId), Read, cancellationToken));
@@ -113,6 +140,12 @@ internal sealed class RunAccount
     public bool MayBeReversed(RunAct act) =>
         act.IsCleanedUp || Reversals.Any(reversal => act.Path.StartsWith(reversal.Reverses!, StringComparison.Ordinal));
 
+    private List<string> Describe(IEnumerable<RunAct> acts) =>
+        [
+            .. acts.Take(MaxDescribed).Select(act => act.Describe(runId)),
+            .. All.Count > MaxDescribed ? ["and more, which `coordination effects list` shows"] : Array.Empty<string>(),
+        ];
+
     private static IEnumerable<string> PathsAbove(string path) =>
         path.Index().Where(character => character.Item == '/').Select(end => path[..(end.Index + 1)]);
 
@@ -125,6 +158,7 @@ internal sealed class RunAccount
         }
 
         Sql hasEvent = $"EXISTS (SELECT 1 FROM run_history h WHERE h.run_id = e.run_id AND h.step_id = e.step_id AND h.type";
+        Sql hasUndos = $"(e.run_id, e.step_id) IN (SELECT run_id, step_id FROM undoing)";
         Sql beginsReversal = $"{BudgetRules.IsOfReversal("r")} AND NOT {BudgetRules.IsOfReversal("p")}";
         return $"""
             WITH RECURSIVE tree (id, path, reverses) AS (
@@ -133,14 +167,23 @@ internal sealed class RunAccount
                 SELECT r.run_id, t.path || t.id || ':' || r.parent_step_id || '/', COALESCE(t.reverses,
                     CASE WHEN {beginsReversal} THEN t.path || t.id || ':' || r.parent_step_id || '/' END)
                 FROM tree t JOIN run_child c ON c.parent_run_id = t.id JOIN run r ON r.run_id = c.run_id LEFT JOIN run p ON p.run_id = t.id
-                WHERE r.run_id <> {runId})
+                WHERE r.run_id <> {runId}),
+            undoing AS (SELECT j.run_id, j.step_id FROM tree t CROSS JOIN effect_journal j WHERE j.run_id = t.id AND j.tool = {JournalKind.UndoesTool})
             SELECT * FROM (
                 SELECT e.run_id, e.step_id, e.tool, e.effect_key, e.scope, e.class, e.status, t.path || t.id || ':' || e.step_id || '/' AS path,
                     COALESCE(t.reverses, CASE WHEN e.compensating THEN t.path || t.id || ':' || e.step_id || '/' END) AS reverses,
-                    {hasEvent} = 'clean-up-completed') AS is_cleaned_up, e.created_at AS at
+                    {hasEvent} = 'clean-up-completed') AND NOT {hasUndos} AS is_cleaned_up, e.created_at AS at
                 FROM tree t JOIN effect e ON e.run_id = t.id
                 WHERE e.class <> 'pure' AND e.status NOT IN ('failed', 'retryable', 'notdone') AND NOT {hasEvent} = 'step-reversed')
-                    AND ((e.compensating AND t.reverses IS NULL) OR NOT {hasEvent} = 'step-compensated'))
+                    AND ((e.compensating AND t.reverses IS NULL) OR {hasUndos} OR NOT {hasEvent} = 'step-compensated'))
+                UNION ALL
+                SELECT e.run_id, e.step_id, NULL, NULL, e.data ->> 'record', 'record', NULL, t.path || t.id || ':' || e.step_id || '/', NULL, FALSE, e.at
+                FROM tree t CROSS JOIN run_history e
+                WHERE e.run_id = t.id AND e.type = 'record-written' AND t.reverses IS NULL AND {hasEvent} = 'step-completed' AND h.attempt = e.attempt)
+                    AND NOT {hasEvent} = 'step-reversed') AND ({hasUndos} OR NOT {hasEvent} = 'step-compensated'))
+                UNION ALL
+                SELECT r.run_id, NULL, NULL, NULL, NULL, 'running', NULL, t.path, NULL, FALSE, r.accepted_at
+                FROM tree t CROSS JOIN run r WHERE r.run_id = t.id AND r.run_id <> {runId} AND r.ended_at IS NULL
                 UNION ALL
                 SELECT c.run_id, NULL, NULL, NULL, NULL, NULL, NULL, '', NULL, FALSE, c.at
                 FROM tree t JOIN run_chain c ON c.origin_run_id = t.id WHERE c.kind = 'detached')
@@ -151,12 +194,19 @@ internal sealed class RunAccount
     private static RunAct Read(Row row) =>
         new(row.Id("run_id"), row.TextOrNull("step_id"), row.TextOrNull("tool"))
         {
+            Kind = row.TextOrNull("class") switch
+            {
+                "record" => ActKind.Record,
+                "running" => ActKind.RunningChild,
+                null => ActKind.DetachedRun,
+                _ => ActKind.Effect,
+            },
             Key = row.TextOrNull("effect_key"),
             Scope = row.TextOrNull("scope"),
             IsIdempotent = row.TextOrNull("class") == "idempotent",
-            IsInDoubt = row.TextOrNull("status") != "succeeded",
+            IsInDoubt = row.TextOrNull("status") is not (null or "succeeded"),
             IsCleanedUp = row.Bool("is_cleaned_up"),
             Path = row.Text("path"),
-            Reverses = row.TextOrNull("reverses"),
+            Reverses = row.IsNull("tool") ? null : row.TextOrNull("reverses"),
         };
 }

@@ -76,6 +76,8 @@ internal static partial class JournalKind
     /// <summary>Returns the name of the effect that undoes the effects with this name.</summary>
     public static string UndoTool(string name) => UndoPrefix + name;
 
+    public static bool IsUndoTool(string name) => name.StartsWith(UndoPrefix, StringComparison.Ordinal);
+
     /// <summary>Returns the key of the effect that an undo reverses, given the undo's tool and stored scope; null for any other effect.</summary>
     public static string? UndoneKey(string? tool, string? scope) =>
         tool?.StartsWith(UndoPrefix, StringComparison.Ordinal) is true && scope?.Split('"') is [UndoScope + "=", var key, ""] ? key : null;

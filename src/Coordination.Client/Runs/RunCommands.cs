@@ -115,7 +115,11 @@ internal sealed class RunCommands(IUnitOfWorkFactory units, EnvelopeFactory enve
                 );
             }
 
-            if (effect is null || effect.QuestionId != questionId || !LeftEffects.IsInDoubt(effect.Status))
+            if (
+                effect is null
+                || effect.QuestionId != questionId
+                || !LeftEffects.Takes(effect.Status, EffectAnswer.Read(JsonOf(answer))?.Verdict)
+            )
             {
                 return effect is not null;
             }

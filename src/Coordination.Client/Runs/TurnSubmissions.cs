@@ -97,6 +97,11 @@ internal sealed class TurnSubmissions(
             return runId;
         }
 
+        if (sent.Outcome == SentTurn.Stored && turn.Accompany is { } accompany)
+        {
+            await accompany(work);
+        }
+
         request = request with { Submission = submission.Message with { RunId = runId } };
         bounds = sent.ToCancel.Count > 0 ? AdmissionRules.WithoutLimits(bounds) : bounds;
         if (

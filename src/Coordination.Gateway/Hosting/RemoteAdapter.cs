@@ -31,6 +31,9 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
     public override IReadOnlyCollection<string> UndosOf(IServiceProvider services) =>
         [.. agent.Value("undo").AsMembers().Select(undo => undo.Name)];
 
+    public override IEnumerable<KeyValuePair<string, EffectClass>> UndoClassesOf(IServiceProvider services) =>
+        agent.Value("undo").AsMembers().Select(undo => KeyValuePair.Create(undo.Name, RemoteTools.ClassOf(undo.Value.ToString())));
+
     public override ContractSchemas? Schemas { get; } =
         (agent.Member("inputSchema") ?? agent.Member("outputSchema")) is null
             ? null

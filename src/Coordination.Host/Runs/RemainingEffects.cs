@@ -26,6 +26,7 @@ internal static class RemainingEffects
                 cancellationToken
             ),
             UncompensatedEffects = await EffectsAsync(account.Standing, admin, cancellationToken),
+            OtherStandingActs = account.RecordsAndChildren.Select(act => act.Describe(runId)).ToList() is [_, ..] others ? others : null,
             ReversalEffects = account.Reversals.Count == 0 ? null : await EffectsAsync(account.Reversals, admin, cancellationToken),
         };
     }
@@ -41,6 +42,8 @@ internal static class RemainingEffects
 
         PrintAll(details.UncompensatedEffects, FateOf, "were not compensated");
         PrintAll(details.ReversalEffects, _ => "was made as a reversal", "were made as reversals");
+        foreach (var act in details.OtherStandingActs ?? [])
+            output.Line($"still stands {act}");
 
         // Only the agent knows which effects its clean-up has reversed, unless it declares undos.
         string FateOf(EffectInfo effect) =>

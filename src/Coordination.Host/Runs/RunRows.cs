@@ -136,6 +136,9 @@ internal sealed record RunDetails(RunRow Run, IReadOnlyList<StepRow> Steps, IRea
     /// <summary>The effects that may still apply although the run has failed, expired or was cancelled; null for other runs.</summary>
     public IReadOnlyList<EffectInfo>? UncompensatedEffects { get; init; }
 
+    /// <summary>The shared records that such a run has left changed, and its child runs that still run; null if there are none.</summary>
+    public IReadOnlyList<string>? OtherStandingActs { get; init; }
+
     /// <summary>The calls of clean-ups and unfinished compensations, which may have reversed some of those effects; null if there are none.</summary>
     public IReadOnlyList<EffectInfo>? ReversalEffects { get; init; }
 

@@ -1,4 +1,5 @@
 using Coordination.Persistence;
+using Coordination.Sagas.Runs;
 using Coordination.Workers;
 
 namespace Coordination.Operations;
@@ -100,9 +101,7 @@ internal sealed class CompensateRunAction(Reads reads, RunClient runs) : Operato
             Refusal = run.Status switch
             {
                 _ when run.ErasedAt is { } at => ErasureTime.NoUndo(id, at),
-                "failed" or "cancelled" or "expired" => null,
-                "completed" or "partial" when run.HasUncompensated => null,
-                "completed" or "partial" => $"Run {id} is {run.Status}, so it cannot be compensated.",
+                _ when run.IsOver => await WhyNotAsync(run, cancellationToken),
                 _ => $"Run {id} is {run.Status}. To compensate it, cancel it.",
             },
             Before = Json(new { status = run.Status }),
@@ -127,6 +126,29 @@ internal sealed class CompensateRunAction(Reads reads, RunClient runs) : Operato
 
         runs.Undo(work, run.RunId, run.Tenant, viewer.Name, request.Reason);
         return ValueTask.FromResult("compensation requested");
+    }
+
+    /// <summary>Asks the host's rules whether the request would start anything.</summary>
+    private async Task<string?> WhyNotAsync(TargetRun run, CancellationToken cancellationToken)
+    {
+        var id = run.RunId;
+        if (await new RunFromStep(reads).RowAsync(id, cancellationToken) is not [var row])
+            return TargetRun.None(id).Refusal;
+        var account = await reads.AccountAsync(id, cancellationToken);
+        var steps = await reads.QueryAsync(LateUndo.Steps(id), LateUndo.ReadStep, cancellationToken);
+        var context = new RunContext(default, Jitter: 0, new RunLimits())
+        {
+            LateUndos = [.. LateUndo.Of(steps, account).Where(undo => undo.IsAnnounced)],
+        };
+        return new RunDecider(row.Load(), context).WhyNotCompensated() switch
+        {
+            null => null,
+            _ when run is { Status: "completed" or "partial", HasUncompensated: false } =>
+                $"Run {id} is {run.Status}, so it cannot be compensated.",
+            var why when account.Standing.Count == 0 || run.HasUncompensated => $"Nothing was started for run {id}: {why}.",
+            var why => $"Nothing was started for run {id}: {why}. `{PrintedCommand.Of("runs show", id)}` lists the effects that stand. "
+                + "Deploy undos for them, or reverse them yourself and record that with --by-hand.",
+        };
     }
 
     private async Task<TargetPreview> PreviewByHandAsync(TargetRun run, string step, CancellationToken cancellationToken)

@@ -34,6 +34,7 @@ internal sealed class ResolveEffectAction(Reads reads, RunClient runs, EffectCli
             };
         }
         var asked = await StepQuestion.OfAsync(reads, id, effect.StepId, cancellationToken);
+        var verdict = EffectAnswer.Read(Json(new { verdict = request.Parameters.Verdict }))?.Verdict;
         // The name goes into the audit log, which cannot be erased, so only the preview shows the scope.
         return new TargetPreview(
             $"{effect.Tool}, effect {effect.Key} of run {id}",
@@ -45,7 +46,9 @@ internal sealed class ResolveEffectAction(Reads reads, RunClient runs, EffectCli
             Known = (run, effect, asked),
             Problems = Problems(request.Parameters, asked),
             Refusal =
-                run.IsOver && LeftEffects.IsInDoubt(effect.Status) ? null
+                run.IsOver && LeftEffects.Takes(effect.Status, verdict) ? null
+                : effect.Status == "givenup"
+                    ? $"Effect {effect.Tool} ({effect.Key}) is givenup. After the run's end, it can be resolved as happened or did-not-happen."
                 : effect.Status != "indoubt" ? $"Effect {effect.Tool} ({effect.Key}) is {effect.Status}, not in doubt."
                 : asked?.QuestionId != effect.QuestionId
                     ? $"The run is {run.Status} and is not waiting for this effect. Try again after the run has ended."

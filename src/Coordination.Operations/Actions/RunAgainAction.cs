@@ -104,10 +104,17 @@ internal sealed class RunAgainAction(Reads reads, RunClient runs) : OperatorActi
                 cancellationToken
             )
         )[0];
-        var calls = (await reads.AccountAsync(id, cancellationToken))
+        var account = await reads.AccountAsync(id, cancellationToken);
+        var records = account
+            .All.Where(act => act.Kind == ActKind.Record && act.RunId == id && !left.Contains(act.StepId))
+            .Select(act => $"shared records (step {act.StepId})");
+        var calls = account
             .Standing.Where(act => act.RunId == id && !act.IsIdempotent && !left.Contains(act.StepId))
             .OrderBy(act => act.StepId, StringComparer.Ordinal)
             .ThenBy(act => act.Tool, StringComparer.Ordinal);
-        return (caller, [.. left.Select(step => $"step {step}"), .. calls.Select(act => $"{act.Tool} (step {act.StepId})").Distinct()]);
+        return (
+            caller,
+            [.. left.Select(step => $"step {step}"), .. calls.Select(act => $"{act.Tool} (step {act.StepId})").Concat(records).Distinct()]
+        );
     }
 }

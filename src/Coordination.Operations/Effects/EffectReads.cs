@@ -75,10 +75,10 @@ internal sealed class EffectReads(Reads reads)
         return $"{comparison} ({time}, {key})";
     }
 
-    /// <summary>Adds the question to each effect that can be resolved: one that a step waits for, or one in doubt of a run that has ended.</summary>
+    /// <summary>Adds the question to each effect that can be resolved: one that a step waits for, or one in doubt or given up of a run that has ended.</summary>
     private async Task<IReadOnlyList<EffectView>> AskedAsync(IReadOnlyList<EffectView> effects, CancellationToken cancellationToken)
     {
-        var doubted = effects.Where(effect => effect.Status == "indoubt").Select(effect => effect.RunId).Distinct().ToArray();
+        var doubted = effects.Where(effect => effect.Status is "indoubt" or "givenup").Select(effect => effect.RunId).Distinct().ToArray();
         if (doubted.Length == 0)
             return effects;
         var asked = await reads.QueryAsync(
@@ -113,7 +113,7 @@ internal sealed class EffectReads(Reads reads)
                         ResultExample = EffectResult.ExampleOf(answer),
                         ResultSchema = EffectResult.ExampleOf(answer) is null ? null : FormSchema.Of(EffectResult.SchemaOf(answer)),
                     }
-                : effect.Status == "indoubt" && ended.Contains(effect.RunId)
+                : effect.Status is "indoubt" or "givenup" && ended.Contains(effect.RunId)
                     ? effect with
                     {
                         QuestionId = EffectState.QuestionOf(effect.Key, effect.Calls),

@@ -35,8 +35,13 @@ internal static class LateReversals
         if (found is not [var (id, settled, waiting, number, isBusy)])
             return;
         // The entries are not stored yet, so the account still lists what they reverse.
-        var acts = (await RunAccount.ReadAsync(work, runId, token)).All.Where(act => act.RunId == runId).ToLookup(act => act.StepId);
-        var notes = reversals.Select(entry => NoteOf(entry, acts[entry.StepId], number)).Prepend(waiting).OfType<string>().ToList();
+        var account = await RunAccount.ReadAsync(work, runId, token);
+        var withUndos = await work.QueryAsync(RunAccount.StepsWithUndos(runId), row => row.Text("step_id"), token);
+        var notes = reversals
+            .Select(entry => NoteOf(entry, runId, account, withUndos.Contains(entry.StepId), number))
+            .Prepend(waiting)
+            .OfType<string>()
+            .ToList();
         if (notes.Count == 0)
             return;
         if (isBusy)
@@ -71,10 +76,15 @@ internal static class LateReversals
         );
     }
 
-    private static string? NoteOf(HistoryEntry entry, IEnumerable<RunAct> acts, int turn)
+    private static string? NoteOf(HistoryEntry entry, Guid runId, RunAccount account, bool hasUndos, int turn)
     {
-        var isCleanUp = entry.Type == HistoryEvents.CleanUpCompleted;
-        var tools = acts.Where(act => act.IsReversal == isCleanUp).Select(act => act.Tool!).ToList();
+        var isUndo = hasUndos && entry.Type != HistoryEvents.StepReversed;
+        var isCleanUp = entry.Type == HistoryEvents.CleanUpCompleted && !isUndo;
+        var tools = (isUndo ? account.Undone : account.All)
+            .Where(act => act.RunId == runId && act.StepId == entry.StepId && act.IsReversal == isCleanUp)
+            .Select(act => act.Tool)
+            .OfType<string>()
+            .ToList();
         return tools.Count == 0 ? null : ActMessages.LateNote(turn, tools, isCleanUp);
     }
 }

@@ -43,6 +43,9 @@ internal static class Repetitions
         }
         foreach (var (run, step) in source.Related.SelectMany(run => run.Steps, (run, step) => (run, step)))
         {
+            // Undos leave a record as it is.
+            if (step.Status == StepStatus.Compensated && source.Writers.Contains((run.RunId, step.Id)))
+                yield return OfChild(run, "shared records") ?? new Work(run.RunId, step.Id, $"shared records (step {step.Id})");
             if (step is { Status: StepStatus.Compensated } or { IsReversed: true } || !run.Planned.TryGetValue(step.Id, out var planned))
                 continue;
             // A reused step stands in for the run that executed it, which retention may have deleted.

@@ -46,10 +46,17 @@ internal abstract class RerunReads
             .OrderBy(effect => effect.Tool, StringComparer.Ordinal)
             .ToList();
         var isCutOff = related.Count == MaxRows || accounts.Exists(account => account.IsCutOff);
-        return new RerunSource(row, run, reruns.Count, reruns.Any(link => link.IsFromStep), related, effects, isCutOff);
+        return new RerunSource(row, run, reruns.Count, reruns.Any(link => link.IsFromStep), related, effects, isCutOff)
+        {
+            Writers =
+            [
+                .. accounts.SelectMany(one => one.All).Where(act => act.Kind == ActKind.Record).Select(act => (act.RunId, act.StepId!)),
+            ],
+        };
     }
 
-    private Task<IReadOnlyList<RunSaga>> RowAsync(Guid runId, CancellationToken cancellationToken) =>
+    /// <summary>Returns a run's row without the columns that a rerun does not need, or none.</summary>
+    public Task<IReadOnlyList<RunSaga>> RowAsync(Guid runId, CancellationToken cancellationToken) =>
         QueryAsync(
             $"""
             SELECT status, tenant, requester, plan, steps, content, ending, business_scope, watched_by, priority, fairness_key, parent_run_id, parent_call,

@@ -19,7 +19,11 @@ internal sealed record RerunSource(
     IReadOnlyList<RelatedRun> Related,
     IReadOnlyList<(Guid RunId, string StepId, string Tool)> Effects,
     bool IsCutOff
-);
+)
+{
+    /// <summary>The steps whose changes of shared records stand.</summary>
+    public IReadOnlyList<(Guid RunId, string StepId)> Writers { get; init; } = [];
+}
 
 /// <summary>A run with the same original as a source, or a descendant of such a run.</summary>
 /// <param name="RunId">The run.</param>

@@ -134,6 +134,9 @@ public sealed record RunContext(DateTimeOffset Now, double Jitter, RunLimits Lim
     /// <summary>Whether the parent is compensating and has asked this run to compensate too.</summary>
     internal bool IsCompensatedWithParent { get; init; }
 
+    /// <summary>The steps of the run and its descendants that a request for compensation undoes once more.</summary>
+    internal IReadOnlyList<LateUndo> LateUndos { get; init; } = [];
+
     /// <summary>The announced contracts of the agent type whose worker could not read the input.</summary>
     internal IReadOnlyCollection<string> Contracts { get; init; } = [];
 

@@ -21,22 +21,28 @@ internal sealed partial class RunDecider
     {
         if (EffectsOf(step, compensating: false) is not { CleanedUpBy: { } contract } effects)
             return;
-        var cleanUp = new StepCleanUp
+        var cleanUp = CleanUpOf(step, contract) with
         {
             // If the pivot took effect, the work that it has reserved must stay.
             Stage = plan[step.Id].Pivot is true && step.InDoubt ? CleanUpStage.Held : CleanUpStage.Due,
-            CommandContract = CleanUpContract.Of(contract),
-            EndedAs = step.Status,
-            Reason = step.Reason,
-            Detail = step.Detail,
-            IncidentId = step.IncidentId,
-            InDoubt = step.InDoubt,
             IsTentative = effects.HasNotActed ? true : null,
             // Like any next holder, the clean-up must not overtake a call that is still on its way.
             NotBefore = step is { InDoubt: true, Locks.GrantedAt: not null } ? context.Now + context.Limits.LockDelay : null,
         };
         Update(step.Id, s => s with { CleanUp = cleanUp });
     }
+
+    private static StepCleanUp CleanUpOf(StepState step, string contract) =>
+        new()
+        {
+            Stage = CleanUpStage.Due,
+            CommandContract = CleanUpContract.Of(contract),
+            EndedAs = step.Status,
+            Reason = step.Reason,
+            Detail = step.Detail,
+            IncidentId = step.IncidentId,
+            InDoubt = step.InDoubt,
+        };
 
     /// <summary>Drops the clean-ups of the steps whose child runs have ended without acting, or have passed a pivot.</summary>
     private void ConfirmCleanUps()

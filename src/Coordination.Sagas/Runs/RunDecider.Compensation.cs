@@ -20,6 +20,7 @@ internal sealed partial class RunDecider
             onlyCleansUp ? HistoryEvents.CleanUpRequested : HistoryEvents.UndoRequested,
             data: [("by", undo.RequestedBy), ("note", undo.Note)]
         );
+        ReopenReversals();
         CleanUpAgain();
         if (onlyCleansUp)
         {
@@ -59,11 +60,12 @@ internal sealed partial class RunDecider
     /// <summary>Whether something waits for an operator. Other compensations may still be retried in the background.</summary>
     private bool HasFailedReversal => HasFailedToCompensate || run.Steps.Any(s => s.Status == StepStatus.CompensationFailed);
 
-    private string? WhyNotCompensated() =>
+    /// <summary>Returns why an operator's request would start nothing, or null.</summary>
+    public string? WhyNotCompensated() =>
         !run.IsTerminal ? $"the run is {RunJson.NameOf(run.Status)}: cancel it to compensate its completed steps"
         // A parent's request must not be lost because the run still cleans up.
         : run.IsActive && !(run.KeepsResults && MayBeCompensated) && !HasFailedReversal ? "the run is already being compensated"
-        : run.Steps.Any(s => s.LacksCleanUp) ? null
+        : run.Steps.Any(s => s.LacksCleanUp) || LateUndos.Any() ? null
         : !MayBeCompensated ? $"the run is {RunJson.NameOf(run.Status)}: its completed steps can no longer be compensated"
         : context.IsCompensatedWithParent || HasFailedToCompensate || NextToCompensate() is not null ? null
         : "nothing is left to compensate";

@@ -135,6 +135,25 @@ internal sealed partial class RunDecider
         Record(HistoryEvents.StepStopped, id, At(id).Attempt, [("reason", reason), ("incident", incidentId)]);
     }
 
+    /// <summary>
+    /// Whether a result that has crossed a cancellation or the deadline is dropped, so that its step is stopped and cleaned up. Accepting it would leave the
+    /// step's undos unused, or keep its reservations and records while other work is compensated.
+    /// </summary>
+    private bool IsOvertaken(StepState step, StepCompleted result)
+    {
+        if (
+            run is not { Ending.Outcome: RunStatus.Cancelled or RunStatus.Expired, PivotPassed: false }
+            || plan[step.Id] is { Pivot: true } or { Compensation: not null }
+        )
+            return false;
+        var effects = EffectsOf(step, compensating: false);
+        if ((effects.CleanedUpBy is null && result.Records is not { Count: > 0 }) || Found().Any(one => one.Pivot == PivotState.Passed))
+            return false;
+        return effects is { Undoes: true, CleanedUpBy: not null }
+            || Found().Count > 0
+            || run.Plan.Steps.Any(other => other.Compensation is not null && At(other.Id).Attempt > 0);
+    }
+
     private void DeadlinePassed()
     {
         Record(HistoryEvents.DeadlinePassed);

@@ -68,6 +68,13 @@ internal sealed partial class RunDecider
             RetryOrFail(step.Id, FailureClass.Transient, ReasonCode.VersionSkew, RecordsIgnored, incidentId: null, retryAfterMs: null);
             return;
         }
+        if (IsOvertaken(step, message))
+        {
+            Update(step.Id, s => s with { InDoubt = false });
+            Stopped(step.Id, run.Reason ?? ReasonCode.Cancelled, "the result arrived after the run had begun to end", incidentId: null);
+            Advance();
+            return;
+        }
         if (WaitsForRight(message))
             return;
         var bytes = JsonSize.Of(message.Output);

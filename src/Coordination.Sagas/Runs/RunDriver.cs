@@ -425,9 +425,17 @@ public sealed class RunDriver
             {
                 Contracts = await store.ContractsOfAsync(work, step.AgentType, token),
             },
-            UndoRun when RunWriter.ParentOf(saga) is { Call: not null } caller => known with
+            UndoRun => known with
             {
-                IsCompensatedWithParent = await store.IsCompensatedWithParentAsync(work, caller.RunId, run.RunId, token),
+                IsCompensatedWithParent =
+                    RunWriter.ParentOf(saga) is { Call: not null } caller
+                    && await store.IsCompensatedWithParentAsync(work, caller.RunId, run.RunId, token),
+                LateUndos = LateUndo.IsPossibleIn(run)
+                    ? LateUndo.Of(
+                        await work.QueryAsync(LateUndo.Steps(run.RunId), LateUndo.ReadStep, token),
+                        await RunAccount.ReadAsync(work, run.RunId, token)
+                    )
+                    : [],
             },
             _ => known,
         };

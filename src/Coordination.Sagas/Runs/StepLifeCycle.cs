@@ -24,6 +24,8 @@ internal static class StepLifeCycle
             CompensationWait => [Compensating, CompensationFailed, Compensated, Failed, Cancelled],
             // An operator can request a failed compensation or clean-up again.
             CompensationFailed => [Done, Failed, Cancelled, Compensated],
+            // An operator can request the undos that a later build has added.
+            Compensated => [Done],
             _ => [],
         };
 }

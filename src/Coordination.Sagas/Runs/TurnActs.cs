@@ -18,7 +18,8 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
     {
         var account = await RunAccount.ReadAsync(work, runId, cancellationToken);
         // The history entry of a compensation in this same decision is not stored yet.
-        var effects = end.IsCompensated ? [] : EffectsOf(account);
+        var isReversed = end.IsCompensated && await work.QueryAsync(RunAccount.StepsWithUndos(runId), _ => 1, cancellationToken) is [];
+        var effects = isReversed ? [] : EffectsOf(account);
         var records = await RecordsAsync([.. effects.Select(effect => effect.Key)]);
         var ofEffects = records.ToLookup(record => record.Key, StringComparer.Ordinal);
         State = StateIn(records, [.. effects.Select(effect => effect.Key)]);
@@ -154,7 +155,7 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
     {
         var children = await work.QueryAsync(
             $"""
-            SELECT r.run_id, r.name, lower(r.status) AS status, r.plan, r.outputs, r.compensated,
+            SELECT r.run_id, r.name, lower(r.status) AS status, r.plan, r.outputs, r.compensated, r.ended_at,
                 {BudgetRules.IsOfReversal("r")} AS is_reversal
             FROM coordination.run_child c JOIN coordination.run r ON r.run_id = c.run_id WHERE c.parent_run_id = {runId} ORDER BY r.accepted_at
             """,
@@ -166,15 +167,16 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
                     Parse(row.Text("plan"))?.At("steps").AsItems().FirstOrDefault().At("input"),
                     Parse(row.TextOrNull("outputs")),
                     row.Texts("compensated").Count > 0,
-                    row.Bool("is_reversal")
+                    row.Bool("is_reversal"),
+                    row.IsNull("ended_at")
                 ),
             cancellationToken
         );
         List<TurnAct> acts = [];
-        foreach (var (child, name, status, input, outputs, isCompensated, isReversal) in children.TakeWhile(_ => acts.Count < Limit))
+        foreach (var (child, name, status, input, outputs, isCompensated, isReversal, runs) in children.TakeWhile(_ => acts.Count < Limit))
         {
-            var standingActs = (await RunAccount.ReadAsync(work, child, cancellationToken)).Descriptions;
-            if (standingActs.Count == 0 && (status != RunInfo.Completed || isCompensated))
+            var standingActs = (await RunAccount.ReadAsync(work, child, cancellationToken)).DescriptionsForCaller;
+            if (standingActs.Count == 0 && !runs && (status != RunInfo.Completed || isCompensated))
                 continue;
             var result = new
             {
@@ -182,7 +184,11 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
                 standingActs,
                 outputs = BodyReference.IsIn(outputs) ? null : outputs,
             };
-            var outcome = status == RunInfo.Completed ? TurnAct.Done : $"{status} after it had acted";
+            var outcome =
+                runs ? "still running"
+                : status != RunInfo.Completed ? $"{status} after it had acted"
+                : isCompensated ? "partly undone"
+                : TurnAct.Done;
             acts.Add(new(name, input, outcome) { Result = JsonSerializer.SerializeToElement(result), IsCleanUp = isReversal });
         }
 

@@ -51,13 +51,16 @@ public sealed class UndoList
 
     internal IReadOnlyCollection<string> Tools => entries.Keys;
 
-    /// <summary>Records the declarations in the journal of the step that is about to execute.</summary>
-    internal void NoteIn(AgentContext context) =>
-        context.SessionIfAny?.NoteUndos(entries.Select(entry => KeyValuePair.Create(entry.Key, entry.Value.Class)));
+    internal IEnumerable<KeyValuePair<string, EffectClass>> Classes =>
+        entries.Select(entry => KeyValuePair.Create(entry.Key, entry.Value.Class));
+
+    /// <summary>Records the declarations in the journal of the step that is about to execute or to be undone.</summary>
+    internal void NoteIn(AgentContext context) => context.SessionIfAny?.NoteUndos(Classes);
 
     /// <summary>Undoes the effects, the last one first. A failure does not keep the others from being undone, and is thrown afterwards.</summary>
     internal async Task RunAsync(PerformedEffects effects, AgentContext context)
     {
+        NoteIn(context);
         WarnOfMisspelling(effects, context);
         foreach (var (tool, effectClass) in await context.Session.UndosOfStepAsync())
         {

@@ -13,10 +13,13 @@ internal sealed class Announcer(
     WorkerStop stop,
     WorkerOptions options,
     TimeProvider time,
+    IServiceProvider services,
     ILogger<Announcer> logger
 ) : DetachedService
 {
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(8);
+
+    private readonly AnnouncedUndos undos = new(services);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -60,6 +63,11 @@ internal sealed class Announcer(
 
     internal async Task AnnounceAsync(bool mandatory, CancellationToken cancellationToken)
     {
+        foreach (var version in agents.SelectMany(agent => agent.Versions))
+        {
+            await undos.LoadAsync(version.Adapter);
+        }
+
         await using var work = units.Create();
         foreach (var agent in agents.DistinctBy(agent => agent.Type))
         {
@@ -77,7 +85,9 @@ internal sealed class Announcer(
         var settings = versions.Reverse().Select(version => version.Options).ToList();
         var tools = settings
             .SelectMany(one => one.Tools)
+            .Concat(versions.SelectMany(version => undos.Of(version.Adapter)))
             .DistinctBy(tool => tool.Key)
+            .Take(AgentRegistration.MaxTools)
             .ToDictionary(tool => tool.Key, tool => EnumNames.Of(tool.Value), StringComparer.Ordinal);
         var schemas = versions
             .Where(version => version.Adapter.Schemas is not (null or { Input: null, Output: null }))

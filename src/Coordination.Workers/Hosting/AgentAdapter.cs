@@ -52,6 +52,9 @@ internal abstract class AgentAdapter
     /// <summary>Returns the names of the effects that the agent can undo. Only an adapter that <see cref="Undoes"/> is asked.</summary>
     public virtual IReadOnlyCollection<string> UndosOf(IServiceProvider services) => throw new NotSupportedException();
 
+    /// <summary>Returns the same names, each with the class of its undo.</summary>
+    public virtual IEnumerable<KeyValuePair<string, EffectClass>> UndoClassesOf(IServiceProvider services) => [];
+
     public virtual Task<VoteAnswer> VoteAsync(
         IServiceProvider services,
         Type voter,
@@ -238,6 +241,9 @@ internal class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
             );
 
     public override IReadOnlyCollection<string> UndosOf(IServiceProvider services) => UndoList.Of((IUndoingAgent)Resolve(services)).Tools;
+
+    public override IEnumerable<KeyValuePair<string, EffectClass>> UndoClassesOf(IServiceProvider services) =>
+        UndoList.Of((IUndoingAgent)Resolve(services)).Classes;
 
     public override void Read(JsonElement input, bool validatesNested, JsonElement? output = null)
     {

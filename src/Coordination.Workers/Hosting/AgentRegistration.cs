@@ -114,7 +114,7 @@ internal sealed partial class AgentRegistration : IClaimTaker
 
     private const int MaxName = 200;
     private const int MaxPurpose = 500;
-    private const int MaxTools = 100;
+    public const int MaxTools = 100;
     private const int MaxNameOfTool = 100;
 
     public string Type { get; }

@@ -1,3 +1,4 @@
+using Coordination.Operations;
 using Coordination.Persistence;
 using Coordination.Testing;
 using Coordination.Workers;
@@ -43,6 +44,14 @@ internal sealed class Engine(IHost host) : IAsyncDisposable
                 Cancel
             )
             is [_];
+
+    /// <summary>Returns why <c>runs undo</c> would be refused, or null.</summary>
+    public async Task<string?> PreviewUndoAsync(Guid run)
+    {
+        var action = new CompensateRunAction(ActivatorUtilities.GetServiceOrCreateInstance<Reads>(host.Services), Runs);
+        var request = new Monitor.OperationRequest { Kind = AuditKind.RunUndo };
+        return (await action.PreviewAsync(new() { Run = run }, request, Monitor.Viewer.AtCommandLine("test"), Cancel)).Refusal;
+    }
 
     public Task ExportAsync(string folder, string? agentType = null) =>
         Replays.Exporter.ExportUnfinishedAsync(folder, agentType, Monitor.Viewer.AtCommandLine("test"), Cancel);

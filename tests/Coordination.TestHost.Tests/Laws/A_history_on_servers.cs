@@ -19,6 +19,7 @@ public sealed class A_history_on_servers
                 .Select(WithoutRetries)
                 .Prepend(Tour())
                 .Concat(payouts)
+                .Append(new History(Seed: -100, Installation.KeepEnded, [.. A_saga.Histories.Values]))
         )
         {
             var trial = await Trial.RunAsync(history, installation);

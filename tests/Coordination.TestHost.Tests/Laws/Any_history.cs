@@ -98,7 +98,7 @@ public sealed class Any_history(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task That_cancels_a_run_whose_step_still_completes_keeps_the_reservation()
+    public async Task That_cancels_a_run_whose_step_still_returns_undoes_the_reservation()
     {
         var send = new Send(new Request(1, Channel.Submission, Id: 1, Order: 1, Fate.Completes) { Reserves = true });
         Operation[] operations = [new Interrupt(send, Target.Mailer, Crashes: false) { Replies = true }];
@@ -107,7 +107,7 @@ public sealed class Any_history(ITestOutputHelper output)
 
         Assert.True(trial.Violation is null, $"{trial}");
         trial.View.Runs.Values.ShouldHaveSingleItem().Status.ShouldBe(RunInfo.Cancelled);
-        trial.Oracle.Outcomes.ShouldContain(Outcome.ReservationKept);
+        trial.Oracle.Outcomes.ShouldContain(Outcome.ReleasedAfterCancellation);
     }
 
     [Fact]

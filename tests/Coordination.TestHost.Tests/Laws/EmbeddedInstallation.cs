@@ -156,6 +156,7 @@ internal sealed class EmbeddedInstallation : Installation
                 coordination.AddConsensus(PayoutAgents.AddPolicy);
                 Agents.AddTo(coordination.Services, this);
                 PayoutAgents.AddTo(coordination.Services, this);
+                SagaAgents.AddTo(coordination.Services, this);
                 AddOperator(coordination.Services);
             },
             Options with

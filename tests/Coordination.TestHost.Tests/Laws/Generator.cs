@@ -109,6 +109,7 @@ internal sealed class Generator
         operations.Add(new AnswerAll());
         foreach (var last in requests.Where(request => request.IsTurn).Reverse().DistinctBy(request => request.Channel).ToList())
             operations.Add(new Send(AskAgain(last)));
+        operations.Add(Saga.Draw(random));
         return operations;
     }
 

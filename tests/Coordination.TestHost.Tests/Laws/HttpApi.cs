@@ -39,6 +39,14 @@ internal sealed class HttpApi(WebApplication app) : IAsyncDisposable
                         agent.Deadline = TimeSpan.FromDays(1);
                     }
                 );
+            api.Serve(
+                SagaAgents.Undoing,
+                agent =>
+                {
+                    agent.Conversation = agent.SharedKeys = true;
+                    (agent.Chat, agent.Deadline) = (("/prompt", "/text"), SagaAgents.Deadline);
+                }
+            );
         });
         var app = builder.Build();
         await app.StartAsync(Token);
@@ -70,6 +78,43 @@ internal sealed class HttpApi(WebApplication app) : IAsyncDisposable
         return response.IsSuccessStatusCode ? (body.GetProperty(request.IsTurn ? "runId" : "id").GetGuid(), null)
             : body.GetProperty("code").GetString() is "KEY_CONFLICT" or "GONE" or "REJECTED" ? (null, $"{body}")
             : throw new HttpRequestException($"{body}");
+    }
+
+    /// <summary>Sends the first message of a saga's chat, and returns its run.</summary>
+    public async Task<Guid> SayAsync(string chat, Ask input)
+    {
+        var route = $"agents/{SagaAgents.Undoing.AgentType}/conversations/{chat}/turns";
+        using var response = await http.PostAsJsonAsync(route, new { id = chat, input }, Token);
+        return (await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(Token)).GetProperty("runId").GetGuid();
+    }
+
+    /// <summary>Regenerates the reply to that message. Returns null, or the refusal.</summary>
+    public async Task<string?> RegenerateAsync(string chat, Ask input)
+    {
+        object[] parts = [new { type = "text", text = input.Prompt }];
+        object[] messages =
+        [
+            new
+            {
+                id = chat,
+                role = "user",
+                parts,
+            },
+        ];
+        using var message = new HttpRequestMessage(HttpMethod.Post, $"agents/{SagaAgents.Undoing.AgentType}/chat");
+        message.Content = JsonContent.Create(
+            new
+            {
+                id = chat,
+                messages,
+                trigger = "regenerate-message",
+            }
+        );
+        using var response = await http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, Token);
+        if (response.StatusCode == HttpStatusCode.Conflict)
+            return await response.Content.ReadAsStringAsync(Token);
+        response.EnsureSuccessStatusCode();
+        return null;
     }
 
     public Task AnswerAsync(OpenQuestion question, bool answer) =>

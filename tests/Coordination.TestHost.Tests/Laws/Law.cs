@@ -110,4 +110,12 @@ internal enum Outcome
     RestoreNamedADenial,
     LostRefusalRejected,
     InterruptionAtLimit,
+
+    ActOfCompensatedChildStands,
+    RecordStands,
+    SagaExpired,
+    SagaCancelledDuringCall,
+    RerunRefused,
+    Regenerated,
+    RegenerationRefused,
 }

@@ -15,7 +15,12 @@ namespace Coordination.TestHost.Tests.Laws;
 internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker, Uri teamBroker, string database) : Installation
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
-    private static readonly string[] AgentTypes = [.. Enum.GetValues<Channel>().Select(Agents.TypeOf), .. PayoutAgents.Types];
+    private static readonly string[] AgentTypes =
+    [
+        .. Enum.GetValues<Channel>().Select(Agents.TypeOf),
+        .. PayoutAgents.Types,
+        .. SagaAgents.Types,
+    ];
 
     private readonly string password = Guid.NewGuid().ToString("N");
     private string current = database;
@@ -147,6 +152,7 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
             Name = Team.NameOf(Login),
             Agents = AgentTypes,
             Voters = PayoutAgents.Voters,
+            Locks = [SagaAgents.RecordPrefix],
         };
         var script = TeamRole.Put(team, new NpgsqlConnectionStringBuilder(current).Database!, new RolePassword(password, plain: false));
         await new TeamService(source, office.GetRequiredService<TeamStore>()).ApplyAsync(script, Token);
@@ -178,6 +184,7 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
             );
             Agents.AddTo(services.AddRunClient(), this);
             PayoutAgents.AddTo(services, this);
+            SagaAgents.AddTo(services, this);
         });
 
     private async Task StopAllAsync()

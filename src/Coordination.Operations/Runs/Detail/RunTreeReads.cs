@@ -58,10 +58,23 @@ internal sealed class RunTreeReads(Reads reads)
             row => (Child: ReadChild(row, moment) with { Undone = row.TextOrNull("undone") }, All: (int)row.Long("total")),
             cancellationToken
         );
-        return new ChildrenView([.. found.Select(row => row.Child)], found is [var (_, all), ..] ? all : 0);
+        // Undos reverse only the effects for which they are declared.
+        var standing =
+            moment is null && found.Any(row => row.Child.Undone == "undone")
+                ? (await reads.AccountAsync(runId, cancellationToken)).All
+                : [];
+        var children = found.Select(row =>
+            row.Child.Undone == "undone" && standing.Any(act => act.RunId == row.Child.RunId && !act.IsReversal)
+                ? row.Child with
+                {
+                    Undone = "partly undone",
+                }
+                : row.Child
+        );
+        return new ChildrenView([.. children], found is [var (_, all), ..] ? all : 0);
     }
 
-    /// <summary>Lists the standing effects of a run and its child runs.</summary>
+    /// <summary>Lists the standing effects and records of a run and its child runs, and the child runs that still run.</summary>
     public async Task<IReadOnlyList<StandingEffect>> StandingAsync(Guid runId, CancellationToken cancellationToken)
     {
         var account = await reads.AccountAsync(runId, cancellationToken);
@@ -77,6 +90,17 @@ internal sealed class RunTreeReads(Reads reads)
                     act.Scope ?? "",
                     act.IsInDoubt,
                     account.MayBeReversed(act)
+                )),
+            .. account
+                .RecordsAndChildren.Take(MaxChildren)
+                .Select(act => new StandingEffect(
+                    act.RunId,
+                    act.StepId ?? "",
+                    $"{act.Path}{act.RunId}{act.Scope}",
+                    act.Kind == ActKind.Record ? "shared record" : "work that still runs",
+                    act.Scope ?? "",
+                    InDoubt: false,
+                    MayBeReversed: act.Kind == ActKind.Record && account.MayBeReversed(act)
                 )),
         ];
     }

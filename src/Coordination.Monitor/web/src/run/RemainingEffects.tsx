@@ -1,4 +1,5 @@
 import { Link } from 'wouter'
+import type { StandingEffect } from '../api/types'
 import { ActionButton } from '../operations/ActionButton'
 import { withCents } from '../ui/format'
 import { Icon } from '../ui/Icon'
@@ -7,6 +8,9 @@ import { useRun } from './context'
 import css from './run.module.css'
 
 const mostListed = 5
+
+/** A child run that still runs has no step. */
+const textOf = ({ tool, stepId, scope }: StandingEffect) => `${tool}${stepId && ` in step ${stepId}`}${scope && `: ${withCents(scope)}`}`
 
 /** The standing effects of a failed, cancelled or expired run and of its child runs. */
 export const RemainingEffects = () => {
@@ -21,11 +25,11 @@ export const RemainingEffects = () => {
         <ul>
           {standing.slice(0, mostListed).map(effect => (
             <li key={effect.key}>
-              <Untrusted text={`${effect.tool} in step ${effect.stepId}${effect.scope && `: ${withCents(effect.scope)}`}`} max={240} />
+              <Untrusted text={textOf(effect)} max={240} />
               {effect.inDoubt && ' (outcome unknown)'}
               {effect.mayBeReversed && ' (a clean-up or a compensation may have reversed it)'}{' '}
               {effect.runId !== detail.run.runId && <Link href={`/runs/${effect.runId}`}>in a child run</Link>}{' '}
-              {!detail.erasedAt && (
+              {!detail.erasedAt && effect.stepId !== '' && (
                 <ActionButton
                   small
                   label="Reversed by hand…"

@@ -1,0 +1,187 @@
+using Coordination.Operations;
+using Coordination.Testing;
+using Coordination.Workers;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.TestHost.Tests.Laws;
+
+/// <summary>Runs a saga to its end, compares its account with the bank, and then tries to rerun or to regenerate it.</summary>
+internal sealed record Saga(params Move[] Moves) : Operation
+{
+    private const Law Account = Law.AReportMatchesTheTarget;
+
+    private static readonly Move[] Acts = [Move.Charge, Move.Wire, Move.CallCharge, Move.CallBoth, Move.CallDebit, Move.CallBare];
+
+    /// <summary>The number of payments before the one whose reply a cancellation overtakes.</summary>
+    public int? CancelledAfter { get; init; }
+
+    /// <summary>Whether it expires in its pause. Otherwise it is cancelled there.</summary>
+    public bool Expires { get; init; }
+
+    /// <summary>Whether it is the turn of a chat.</summary>
+    public bool IsTurn { get; init; }
+
+    public static Saga Draw(Random random)
+    {
+        List<Move> moves = [.. random.GetItems(Acts, random.Next(1, 4))];
+        var (end, payments) = (random.Next(5), moves.Count + moves.Count(move => move == Move.CallBoth));
+        if (end < 3)
+            moves.Insert(random.Next(moves.Count) + 1, end == 0 ? Move.Fail : Move.Pause);
+        return new([.. moves])
+        {
+            Expires = end == 1,
+            CancelledAfter =
+                end == 3 ? random.Next(payments)
+                : end == 4 ? payments - 1
+                : null,
+            IsTurn = random.Next(2) == 0,
+        };
+    }
+
+    public override async Task ApplyAsync(Trial trial)
+    {
+        var (installation, input) = (trial.Installation, SagaAgents.InputOf(Moves));
+        var api = IsTurn && installation.Api is { } served ? await served.Value : null;
+        var (chat, reply) = ($"{Guid.NewGuid()}", new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        var delayed = CancelledAfter is { } earlier ? installation.Till.DelayAsync(earlier, reply.Task) : null;
+        Guid id = api is null
+            ? await installation.Runs.SubmitAsync(SagaAgents.Undoing, input, null, plan => plan.Within(SagaAgents.Deadline), Token)
+            : await api.SayAsync(chat, input);
+        try
+        {
+            await InterfereAsync(trial, id, delayed);
+        }
+        finally
+        {
+            reply.SetResult();
+        }
+
+        var run = await EndAsync(installation, id);
+        var stands = await CheckAccountAsync(trial, run);
+        if (api is not null)
+            await RegenerateAsync(trial, api, chat, run, stands);
+        else if (run.Status != RunInfo.Completed)
+            await RerunAsync(trial, id, stands);
+    }
+
+    public override string ToString() =>
+        $"run the saga [{string.Join(", ", Moves)}]{(IsTurn ? " in a chat" : "")}{(Expires ? " until it expires" : "")}"
+        + (CancelledAfter is { } earlier ? $", and cancel it during payment {earlier + 1}" : "");
+
+    private static async Task<RunInfo> EndAsync(Installation installation, Guid id)
+    {
+        RunInfo? run = null;
+        await installation.SettleAsync(HasEndedAsync, Token);
+        Books.Require(await HasEndedAsync(), Law.NothingWaitsForEver, $"The saga is {run?.Status}.");
+        return run!;
+
+        async Task<bool> HasEndedAsync() => (run = await installation.Runs.GetAsync(id, Token)) is { IsTerminal: true };
+    }
+
+    /// <summary>Ends a repeat that was accepted, so that it outlasts no history.</summary>
+    private static async Task CancelAsync(Trial trial, Guid id)
+    {
+        await trial.People.CancelAsync(id, "customer", cancellationToken: Token);
+        await EndAsync(trial.Installation, id);
+    }
+
+    private static async Task RerunAsync(Trial trial, Guid id, bool stands)
+    {
+        var again = await trial.People.RunAgainAsync(id, SagaAgents.Undoing.AgentType, cancellationToken: Token);
+        await trial.Installation.SettleAsync(async () => await trial.People.GetAsync(again, Token) is not null, Token);
+        var rerun = (await trial.People.GetAsync(again, Token))!;
+        Books.Require(
+            rerun.Status == RunInfo.Rejected == stands,
+            Account,
+            $"{(stands ? "An act" : "Nothing")} of the saga stands, and its rerun is {rerun.Status}. {rerun.Problems}"
+        );
+        trial.Oracle.Saw(Outcome.RerunRefused, stands);
+        if (!stands)
+            await CancelAsync(trial, again);
+    }
+
+    private async Task InterfereAsync(Trial trial, Guid id, Task? delayed)
+    {
+        var (installation, patience) = (trial.Installation, TimeSpan.FromSeconds(30));
+        if (delayed is not null)
+        {
+            await delayed.WaitAsync(patience, Token);
+            await trial.People.CancelAsync(id, "customer", cancellationToken: Token);
+            await Eventually.Until(
+                async () => await trial.People.GetAsync(id, Token) is { Status: not "running" },
+                patience,
+                "the cancellation",
+                Token
+            );
+        }
+        else if (Moves.Contains(Move.Pause) || Moves.Contains(Move.Abandon))
+        {
+            await installation.SettleAsync(() => Task.FromResult(true), Token);
+            // Servers skip no time.
+            if (Moves.Contains(Move.Abandon) || (Expires && installation is EmbeddedInstallation))
+                await installation.PassAsync(Expires ? SagaAgents.Deadline + TimeSpan.FromMinutes(1) : TimeSpan.FromSeconds(2));
+            else
+                await trial.People.CancelAsync(id, "customer", cancellationToken: Token);
+        }
+    }
+
+    /// <summary>Returns whether an act stands.</summary>
+    private async Task<bool> CheckAccountAsync(Trial trial, RunInfo run)
+    {
+        var (till, id) = (trial.Installation.Till, run.RunId);
+        var (charges, wires) = (till.Count(id, Till.Charge, refunded: false), till.Count(id, Till.Wire, refunded: false));
+        var refunds = till.Count(id, Till.Charge, refunded: true);
+        var state =
+            $"The saga is {run.Status} with the standing acts [{string.Join(", ", run.StandingActs)}], "
+            + $"and the bank has {charges} charges, {refunds} refunded ones and {wires} wires.";
+        if (run.Status == RunInfo.Completed)
+        {
+            Books.Require(refunds == 0, Account, state);
+            return true;
+        }
+
+        var reads = trial.Installation.Operator.GetRequiredService<Reads>();
+        var debits = await reads.QueryAsync(
+            $"SELECT 1 FROM coordination.shared_record WHERE name = {SagaAgents.RecordPrefix + id}",
+            _ => 1,
+            Token
+        );
+        var running = Moves.Count(move => move == Move.Submit);
+        Books.Require(charges == 0 && run.NotCompensated.Count == 0, Law.WhatIsOwedCanBePaidBack, state);
+        Books.Require(
+            (Listed(": wire@1"), Listed("shared record"), Listed("still runs")) == (wires, debits.Count, running),
+            Account,
+            state
+        );
+        Books.Require(run.StandingActs.Count == wires + debits.Count + running, Account, state);
+        var children = (await new RunTreeReads(reads).ChildrenAsync(id, moment: null, Token)).Rows;
+        Books.Require(
+            !children.Any(child => child.Undone == "undone" && Listed($"{child.RunId}") > 0),
+            Account,
+            $"A child is undone. {state}"
+        );
+        trial.Oracle.Saw(Outcome.ActOfCompensatedChildStands, children.Any(child => child.Undone == "partly undone"));
+        trial.Oracle.Saw(Outcome.RecordStands, debits.Count > 0);
+        trial.Oracle.Saw(Outcome.SagaExpired, run.Status == RunInfo.Expired);
+        trial.Oracle.Saw(Outcome.SagaCancelledDuringCall, CancelledAfter is not null);
+        return run.StandingActs.Count > 0;
+
+        int Listed(string part) => run.StandingActs.Count(act => act.Contains(part, StringComparison.Ordinal));
+    }
+
+    private async Task RegenerateAsync(Trial trial, HttpApi api, string chat, RunInfo run, bool stands)
+    {
+        var refusal = await api.RegenerateAsync(chat, SagaAgents.InputOf(Moves));
+        Books.Require(
+            refusal is not null == stands,
+            Account,
+            $"The saga is {run.Status} with [{string.Join(", ", run.StandingActs)}], and its regeneration is {refusal ?? "accepted"}."
+        );
+        trial.Oracle.Saw(stands ? Outcome.RegenerationRefused : Outcome.Regenerated);
+        if (!stands)
+        {
+            var turns = await trial.People.Conversation(SagaAgents.Undoing, chat).GetTurnsAsync(cancellationToken: Token);
+            await CancelAsync(trial, turns[^1].RunId);
+        }
+    }
+}

@@ -1,0 +1,38 @@
+using System.Collections.Concurrent;
+
+namespace Coordination.TestHost.Tests.Laws;
+
+/// <summary>The bank of the sagas. It honours idempotency keys, and can delay its reply to one payment.</summary>
+internal sealed class Till
+{
+    public const string Charge = "charge";
+    public const string Wire = "wire";
+
+    private readonly ConcurrentDictionary<string, (Guid Root, string Tool)> payments = new();
+    private readonly ConcurrentDictionary<string, bool> refunds = new();
+    private (int Count, TaskCompletionSource Reached, Task Reply)? delay;
+
+    /// <summary>Delays the reply to the payment that follows <paramref name="earlier"/> others, and completes when that payment is made.</summary>
+    public Task DelayAsync(int earlier, Task reply)
+    {
+        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        delay = (payments.Count + earlier + 1, reached, reply);
+        return reached.Task;
+    }
+
+    public Task PayAsync(Guid root, string tool, string key)
+    {
+        payments.TryAdd(key, (root, tool));
+        return delay is var (count, reached, reply) && payments.Count == count && reached.TrySetResult() ? reply : Task.CompletedTask;
+    }
+
+    public Task RefundAsync(string key)
+    {
+        refunds[key] = true;
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Counts the payments of a run tree.</summary>
+    public int Count(Guid root, string tool, bool refunded) =>
+        payments.Count(payment => payment.Value == (root, tool) && refunds.ContainsKey(payment.Key) == refunded);
+}
