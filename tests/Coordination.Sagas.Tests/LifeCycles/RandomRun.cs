@@ -135,6 +135,13 @@ internal sealed class RandomRun(int seed)
                 .Select(step => (step.Id, step.Attempt))
                 .ToHashSet(),
             IsCompensatedWithParent = OneIn(2),
+            LateUndos =
+            [
+                .. run
+                    .Steps.Where(step => seed % 7 == 0 && step.Attempt > 0)
+                    .Where(step => step.Status is StepStatus.Failed or StepStatus.Cancelled or StepStatus.Compensated)
+                    .Select(step => new LateUndo(RunId, step.Id, RunId, IsAnnounced: true)),
+            ],
             Journals = run
                 .Steps.Where(step => HasCleanUps && (seed + step.Id[^1]) % 5 != 0)
                 .ToImmutableDictionary(step => new JournalKey(step.Id, step.Attempt, Compensating: false), _ => WithCleanUp),

@@ -57,6 +57,27 @@ public sealed class A_step_with_a_clean_up
         run.Compensated("b").Undoing.ShouldBe(["a/2"]);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void Is_cleaned_up_with_the_other_work_if_the_run_s_end_overtakes_its_result(bool expires)
+    {
+        var run = Reserved(AfterUndoable);
+
+        (expires ? run.Fire(RunTimerKind.Deadline) : run.Cancel()).Complete("b").Undoing.ShouldBe(["b/2"]);
+
+        run.Compensated("b").Undoing.ShouldBe(["a/2"]);
+        run.Compensated("a").State.Status.ShouldBe(expires ? RunStatus.Expired : RunStatus.Cancelled);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void Keeps_a_late_result_if_it_is_the_pivot_or_nothing_else_is_compensated(bool isPivot)
+    {
+        var run = Reserved(Plans.Of(isPivot ? Plans.Undoable("a") : Plans.Step("a"), Plans.Step("b", "a") with { Pivot = isPivot }));
+
+        run.Cancel().Complete("b").Undoing.ShouldBeEmpty();
+
+        (run.State.Status, run.State["b"].Status).ShouldBe((RunStatus.Cancelled, StepStatus.Done));
+    }
+
     [Fact]
     public void Is_cleaned_up_after_the_pivot()
     {

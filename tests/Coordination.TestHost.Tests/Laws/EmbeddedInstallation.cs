@@ -117,7 +117,21 @@ internal sealed class EmbeddedInstallation : Installation
     public override async ValueTask DisposeAsync()
     {
         await StopAsync();
-        folder.Delete(recursive: true);
+        // The poll of a chat's abandoned stream may open the database once more.
+        await Eventually.Until(TryDelete, TimeSpan.FromSeconds(30), "the deletion of the database", Token);
+
+        bool TryDelete()
+        {
+            try
+            {
+                folder.Delete(recursive: true);
+                return true;
+            }
+            catch (IOException)
+            {
+                return false;
+            }
+        }
     }
 
     /// <summary>For its memory statistics, SQLite takes one lock of the process in every allocation. Parallel hosts lose a sixth of their time to it.</summary>
