@@ -300,6 +300,8 @@ DECLARE
     ids uuid[];
     paths text[];
     reversed text[];
+    undoing text[] := '{}';
+    salt text := gen_random_uuid();
 BEGIN
     PERFORM coordination.require_right('SELECT', 'own_run');
     IF is_team AND NOT EXISTS (SELECT FROM coordination.run r
@@ -318,21 +320,38 @@ BEGIN
 
     RETURN QUERY SELECT c.run_id, NULL::text, NULL::text, NULL::text, NULL::text, NULL::text, NULL::text, ''::text, NULL::text, FALSE
     FROM coordination.run_chain c WHERE c.origin_run_id = ANY (ids) AND c.kind = 'detached' ORDER BY c.at DESC LIMIT 10000;
+    RETURN QUERY SELECT r.run_id, NULL::text, NULL::text, NULL::text, NULL::text, 'running'::text, NULL::text, t.path, ''::text, FALSE
+    FROM unnest(ids, paths) AS t (id, path) JOIN coordination.run r ON r.run_id = t.id AND r.run_id = ANY (ids)
+    WHERE r.run_id <> of_run AND r.ended_at IS NULL ORDER BY r.accepted_at DESC LIMIT 10000;
     -- A host that only orchestrates runs need not have the workers' tables.
     IF to_regclass('coordination.effect') IS NOT NULL THEN
+        undoing := ARRAY(SELECT DISTINCT j.run_id || j.step_id FROM coordination.effect_journal j WHERE j.run_id = ANY (ids) AND j.tool = 'undoes');
         RETURN QUERY
-        SELECT e.run_id, e.step_id::text, e.tool::text, CASE WHEN NOT is_team THEN e.effect_key::text END, CASE WHEN NOT is_team THEN e.scope::text END,
+        SELECT e.run_id, e.step_id::text, e.tool::text,
+            CASE WHEN is_team THEN encode(sha256(convert_to(salt || e.effect_key, 'UTF8')), 'hex') ELSE e.effect_key::text END,
+            CASE WHEN NOT is_team THEN e.scope::text WHEN e.compensating AND e.tool LIKE 'undo-%' AND e.scope LIKE 'key="%"'
+                THEN 'key="' || encode(sha256(convert_to(salt || split_part(e.scope, '"', 2), 'UTF8')), 'hex') || '"' END,
             e.class::text, e.status::text, t.path || t.id || ':' || e.step_id || '/',
-            COALESCE(t.reverses, CASE WHEN e.compensating THEN t.path || t.id || ':' || e.step_id || '/' END), 'clean-up-completed' = ANY (h.types)
+            COALESCE(t.reverses, CASE WHEN e.compensating THEN t.path || t.id || ':' || e.step_id || '/' END),
+            'clean-up-completed' = ANY (h.types) AND NOT h.has_undos
         FROM unnest(ids, paths, reversed) AS t (id, path, reverses) JOIN coordination.effect e ON e.run_id = t.id AND e.run_id = ANY (ids)
         LEFT JOIN (SELECT x.run_id, x.step_id, array_agg(x.type::text) AS found FROM coordination.run_history x
             WHERE x.run_id = ANY (ids) AND x.type IN ('clean-up-completed', 'step-reversed', 'step-compensated') GROUP BY x.run_id, x.step_id) AS events
             ON events.run_id = e.run_id AND events.step_id = e.step_id
-        CROSS JOIN LATERAL (SELECT COALESCE(events.found, '{}') AS types) AS h
+        CROSS JOIN LATERAL (SELECT COALESCE(events.found, '{}') AS types, e.run_id || e.step_id = ANY (undoing) AS has_undos) AS h
         WHERE e.class <> 'pure' AND e.status NOT IN ('failed', 'retryable', 'notdone') AND 'step-reversed' <> ALL (h.types)
-            AND ((e.compensating AND t.reverses IS NULL) OR 'step-compensated' <> ALL (h.types))
+            AND ((e.compensating AND t.reverses IS NULL) OR h.has_undos OR 'step-compensated' <> ALL (h.types))
         ORDER BY t.reverses IS NOT NULL OR e.compensating, e.created_at DESC, e.effect_key DESC LIMIT 10000;
     END IF;
+    RETURN QUERY SELECT w.run_id, w.step_id::text, NULL::text, NULL::text, CASE WHEN NOT is_team THEN CAST(w.data AS json) ->> 'record' END,
+        'record'::text, NULL::text, t.path || t.id || ':' || w.step_id || '/', ''::text, FALSE
+    FROM unnest(ids, paths, reversed) AS t (id, path, reverses) JOIN coordination.run_history w ON w.run_id = t.id AND w.run_id = ANY (ids)
+    WHERE w.type = 'record-written' AND t.reverses IS NULL
+        AND EXISTS (SELECT FROM coordination.run_history x
+            WHERE x.run_id = w.run_id AND x.step_id = w.step_id AND x.type = 'step-completed' AND x.attempt = w.attempt)
+        AND NOT EXISTS (SELECT FROM coordination.run_history x WHERE x.run_id = w.run_id AND x.step_id = w.step_id
+            AND (x.type = 'step-reversed' OR (x.type = 'step-compensated' AND w.run_id || w.step_id <> ALL (undoing))))
+    ORDER BY w.at DESC, w.seq DESC LIMIT 10000;
 END $function$;
 
 CREATE OR REPLACE FUNCTION coordination.run_history_is_append_only()

@@ -19,12 +19,21 @@ public sealed class A_history_on_servers
                 .Select(WithoutRetries)
                 .Prepend(Tour())
                 .Concat(payouts)
-                .Append(new History(Seed: -100, Installation.KeepEnded, [.. A_saga.Histories.Values]))
         )
         {
             var trial = await Trial.RunAsync(history, installation);
             Assert.True(trial.Violation is null, $"{trial}");
         }
+    }
+
+    [Fact]
+    public async Task Undoes_or_lists_each_act_of_a_saga()
+    {
+        await using var installation = await ServerInstallation.StartAsync();
+
+        var trial = await Trial.RunAsync(new History(Seed: 0, Installation.KeepEnded, [.. A_saga.Histories.Values]), installation);
+
+        Assert.True(trial.Violation is null, $"{trial}");
     }
 
     /// <summary>The retries of a failing reversal take hours.</summary>

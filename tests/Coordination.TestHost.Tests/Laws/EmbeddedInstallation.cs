@@ -4,6 +4,7 @@ using System.Text;
 using Coordination.Client;
 using Coordination.Contracts;
 using Coordination.Persistence;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
