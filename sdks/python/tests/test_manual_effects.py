@@ -530,7 +530,9 @@ def test_a_train_replaces_a_flight_that_has_failed(host: TestHost) -> None:
     async def code(order: Order, ctx: Context) -> str:
         try:
             return await ctx.child("flight", flights, order)
-        except ChildRunFailure:
+        except ChildRunFailure as failure:
+            if failure.standing_acts:
+                raise
             return await ctx.child("train", trains, order)
 
     assert output(host, code) == "train"

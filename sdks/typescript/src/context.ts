@@ -308,6 +308,15 @@ export class Context {
     })
   }
 
+  /**
+   * Lets the step act, whatever the child run of this name has left or still does. This undoes nothing. Under the defaults 0.7, a step
+   * otherwise fails before its next act if a child run has failed or passed a time limit with an act that stands or is in doubt, or if
+   * it has lost a race and still runs.
+   */
+  acceptStandingActs(name: string): void {
+    this.#scope.notify('accept', { name })
+  }
+
   /** Starts a run once, and returns its id without waiting for it. */
   start<In, Out, Given>(
     agent: Agent<In, Out, Given> | Contract<In, Out, Given> | string,
@@ -460,6 +469,6 @@ export class Context {
 
   #awaited<T>(method: string, request: (scope: Scope) => Promise<T>): Promise<T> {
     const scope = this.#scope
-    return scope.timers.enclose(() => Watched.of(method, scope.guards, request(scope)))
+    return scope.timers.enclose(() => scope.races.watch(() => Watched.of(method, scope.guards, request(scope))))
   }
 }

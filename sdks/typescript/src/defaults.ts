@@ -15,7 +15,7 @@ const BEHAVIORS_OF_06 = [
   'failsAtUnhandledErrors',
 ] as const
 
-export const BEHAVIORS = [...BEHAVIORS_OF_06, 'restoresToolContexts', 'tracesTimers'] as const
+export const BEHAVIORS = [...BEHAVIORS_OF_06, 'restoresToolContexts', 'tracesTimers', 'watchesRaces'] as const
 
 export type Behavior = (typeof BEHAVIORS)[number]
 

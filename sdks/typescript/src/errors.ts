@@ -76,10 +76,13 @@ export class EffectFailure extends Failure {
 export class ChildRunFailure extends Failure {
   readonly runId: string | undefined
   readonly status: string | undefined
+  /** Under the defaults 0.7, its acts that stand or are in doubt. */
+  readonly standingActs: readonly string[]
 
-  constructor(message: string, options: FailureOptions & { runId?: string; status?: string } = {}) {
+  constructor(message: string, options: FailureOptions & { runId?: string; status?: string; standingActs?: readonly string[] } = {}) {
     super(message, options)
     this.runId = options.runId
     this.status = options.status
+    this.standingActs = options.standingActs ?? []
   }
 }

@@ -79,6 +79,8 @@ export class Watched<T> extends Promise<T> {
   }
 
   #guards: Guards | undefined
+  /** Is called whenever something begins to await it. */
+  onAwait: (() => void) | undefined
 
   static of<T>(name: string, guards: Guards, result: Promise<T>): Promise<T> {
     const watched = new Watched<T>((resolve, reject) => void result.then(resolve, reject))
@@ -94,6 +96,7 @@ export class Watched<T> extends Promise<T> {
     onError?: ((reason: unknown) => B | PromiseLike<B>) | null,
   ): Promise<A | B> {
     this.#guards?.unawaited.delete(this)
+    this.onAwait?.()
     return super.then(onValue, onError)
   }
 

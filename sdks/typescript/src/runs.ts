@@ -7,7 +7,7 @@ import { parse } from './schema.ts'
 import type { ChildSettings } from './settings.ts'
 
 export const RUN_SETTINGS = ['locks', 'records', 'holdMs', 'budget', 'deadlineMs', 'timeoutMs', 'retry', 'decision']
-export const CHILD_SETTINGS = [...RUN_SETTINGS, 'compensate', 'pivot']
+export const CHILD_SETTINGS = [...RUN_SETTINGS, 'compensate', 'pivot', 'once']
 
 /** The result of `ctx.vote`. It authorizes no effect. */
 export interface BallotChoice<Option extends string = string> {

@@ -11,6 +11,7 @@ import { Hazards } from './hazards.ts'
 import { encode, INEXACT, type JsonObject } from './json.ts'
 import { logError } from './log.ts'
 import type { CallMessage, DeliverMessage, StartMessage } from './protocol.ts'
+import { Races } from './races.ts'
 import { Timers } from './timers.ts'
 import { UnrecordedWork } from './unrecorded.ts'
 
@@ -141,6 +142,7 @@ export class Scope {
   readonly start: StartMessage | undefined
   readonly pending = new Map<number, Pending>()
   readonly guards = new Guards()
+  readonly races = new Races()
   readonly timers = new Timers()
   readonly unrecorded = new UnrecordedWork()
   /** The method of each HTTP request that a call's function has sent, and OTHER for each other connection. */
@@ -199,6 +201,7 @@ export class Scope {
 
   /** Makes a one-way request, and returns its id. */
   notify(op: string, members: JsonObject = {}): number {
+    this.#reportRaces()
     if (!members.error) this.unrecorded.checkIds(op, () => encode(members))
     for (const problem of this.unrecorded.unreported.splice(0)) this.#append('unrecorded', { problem })
     if (op !== 'return') return this.#append(op, members)
@@ -229,6 +232,10 @@ export class Scope {
   endWith(error: unknown): void {
     this.#outcome ??= { error }
     this.#flushSoon()
+  }
+
+  #reportRaces(): void {
+    for (const change of this.races.takeChanges()) this.#append('lost', change)
   }
 
   #append(op: string, members: JsonObject): number {
@@ -266,6 +273,7 @@ export class Scope {
     const pending = new Pending<T>(this, this.notify(op, { ...members, agent: speakers.getStore()?.name }), op, options, signals)
     this.timers.requested(op, members)
     this.pending.set(pending.id, pending)
+    if (this.has('watchesRaces')) this.races.opened(pending)
     const read = op === 'kept' ? { request: pending, before: flow.after } : undefined
     if (!options.immediate) flows.enterWith({ ...flow, after: pending.id, read })
     return pending
@@ -326,6 +334,8 @@ export class Scope {
   }
 
   #flush(): void {
+    this.#reportRaces()
+    this.races.endActivation()
     const fault =
       this.guards.endActivation(this.isStep && this.has('failsAtUnhandledErrors')) ?? this.timers.endActivation(this.has('tracesTimers'))
     if (fault) {

@@ -53,4 +53,6 @@ export interface ChildSettings extends RunSettings {
   compensate?: boolean
   /** Makes the child run the point of no return: once it has completed, nothing is undone. */
   pivot?: boolean
+  /** Whether one run is enough, so that a further call with its name gets the same output or failure. */
+  once?: boolean
 }

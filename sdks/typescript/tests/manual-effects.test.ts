@@ -367,7 +367,7 @@ test('a train replaces a flight that has failed', async () => {
     try {
       return await ctx.child('flight', flights, order)
     } catch (error) {
-      if (!(error instanceof ChildRunFailure)) throw error
+      if (!(error instanceof ChildRunFailure) || error.standingActs.length > 0) throw error
       return await ctx.child('train', trains, order)
     }
   })

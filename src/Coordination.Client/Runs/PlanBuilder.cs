@@ -206,18 +206,20 @@ public sealed partial class PlanBuilder
 
     /// <summary>Creates the plan from the steps added so far.</summary>
     public RunPlan Build() =>
-        new()
-        {
-            Name = name,
-            Steps = [.. WithOmittedInputs([.. steps.Select(WithNeededDefaults)]).Select(WithLosses)],
-            DeadlineMs = Milliseconds(deadline),
-            KeepCompleted = keepsCompleted && steps is [_] ? true : null,
-            InheritDeadline = wholeInputs.Count > 0 && deadline is null ? true : null,
-            Calls = calls,
-            Budget = budget,
-            Locks = runLocks,
-            HoldMs = Milliseconds(runHold),
-        };
+        WithOnce(
+            new()
+            {
+                Name = name,
+                Steps = [.. WithOmittedInputs([.. steps.Select(WithNeededDefaults)]).Select(WithLosses)],
+                DeadlineMs = Milliseconds(deadline),
+                KeepCompleted = keepsCompleted && steps is [_] ? true : null,
+                InheritDeadline = wholeInputs.Count > 0 && deadline is null ? true : null,
+                Calls = calls,
+                Budget = budget,
+                Locks = runLocks,
+                HoldMs = Milliseconds(runHold),
+            }
+        );
 
     /// <summary>As <see cref="Build"/>.</summary>
     public static implicit operator RunPlan(PlanBuilder builder) => builder.Build();

@@ -390,6 +390,26 @@ public sealed partial class RunClient
         CancellationToken cancellationToken
     ) => children.CallAsync(runId, plan, step, call, known, mayBeThere, keepsStoredPlan, cancellationToken);
 
+    /// <summary>Cancels a child run whose time limit has passed. The cancellation must not overtake a submission that the host has not accepted.</summary>
+    internal async Task CancelChildAsync(Guid runId, StepCaller step, bool isAccepted, CancellationToken cancellationToken)
+    {
+        await using var work = units.Create();
+        commands.Cancel(
+            work,
+            runId,
+            step.Cause.Tenant,
+            $"run {step.RunId}",
+            "its caller's time limit has passed",
+            force: false,
+            isAccepted
+        );
+        await work.CommitAsync(cancellationToken);
+    }
+
+    /// <summary>Returns the account of a run, also of one that has completed.</summary>
+    internal async Task<IReadOnlyList<string>> ActsAsync(RunInfo run, CancellationToken cancellationToken) =>
+        (await RunAccount.ReadAsync(units, run.JoinedRunId ?? run.RunId, cancellationToken)).Descriptions;
+
     /// <inheritdoc cref="RunQueries.SubmittedAsync"/>
     internal Task<IReadOnlyList<RunInfo>> SubmittedAsync(Guid[] runIds, CancellationToken cancellationToken) =>
         queries.SubmittedAsync(runIds, cancellationToken);

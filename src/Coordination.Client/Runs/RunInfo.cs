@@ -74,7 +74,7 @@ public sealed partial record RunInfo
     /// For a run that has ended without completing, up to 100 acts that no compensation has reversed: the effects of the run and its child runs that are done or
     /// in doubt, such as <c>pay: refund@1 (done)</c>, the shared records that they have written, the child runs that still run, and the detached runs
     /// that they have submitted. Calls that may have reversed some of
-    /// the effects, as those of a clean-up, follow as <c>book: release@1 (done, as a reversal)</c>. It is empty in what an agent gets of its child runs.
+    /// the effects, as those of a clean-up, follow as <c>book: release@1 (done, as a reversal)</c>. An agent gets those of a failed child run under the defaults 0.7.
     /// </summary>
     [JsonIgnore]
     public IReadOnlyList<string> StandingActs { get; init; } = [];

@@ -209,6 +209,8 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         (start["fencingToken"], start["traceparent"]) = (context.FencingToken, Activity.Current?.Id);
         (context.Session.IsRemote, context.Session.Failures.NameOfMissing) = (true, "ctx.missing");
         context.Session.Repeated.Options = RepeatOptions();
+        context.Session.Repeated.RetryOfChild = IsPython ? "add once=True" : "add { once: true }";
+        context.Session.Children.NameOfAcceptance = IsPython ? "ctx.accept_standing_acts" : "ctx.acceptStandingActs";
         // An SDK of release 0.6 reads the release, and later ones the behaviours.
         start["defaults"] = context.Session.Defaults.Release;
         start["behaviors"] = new JsonArray([.. context.Session.Defaults.SdkBehaviors.Select(name => (JsonNode)name)]);

@@ -54,6 +54,9 @@ internal sealed class ContextRequests : IRequestHandler
             case "missing":
                 context.Missing(json.Text("what"), execution.Errors.Referenced(json) as EffectFailure);
                 return true;
+            case "accept":
+                context.AcceptStandingActs(json.Text("name"));
+                return true;
             case "set":
                 context.Record<JsonElement?>(json.Text("name")).Set(json.Member("value"));
                 return true;
@@ -114,6 +117,9 @@ internal sealed class ContextRequests : IRequestHandler
                 return true;
             case "timeout":
                 request.Await(LimitAsync(request), value => value);
+                return true;
+            case "cancelChildren":
+                request.Await(WithoutValueAsync(context.CancelChildrenAsync(json.Texts("names"), token)), value => value);
                 return true;
             case "ask":
                 request.Await(AskAsync(request), answer => answer);
@@ -180,7 +186,7 @@ internal sealed class ContextRequests : IRequestHandler
         };
     }
 
-    /// <summary>The program's block is the work that races the limit. Its <c>cancel</c> says that the block has ended.</summary>
+    /// <summary>The program's block is the work that races the limit. Its <c>cancel</c> says that the block has ended. The result names the child runs to cancel.</summary>
     private static async Task<object?> LimitAsync(RemoteRequest request)
     {
         var block = new TaskCompletionSource<object?>();
@@ -188,7 +194,7 @@ internal sealed class ContextRequests : IRequestHandler
         request.IsTimeLimit = true;
         try
         {
-            return await request.Context.WithTimeoutAsync(
+            return await request.Context.LimitAsync(
                 request.Json.Text("name"),
                 DurationOf(request.Json, "ms"),
                 _ =>
@@ -201,7 +207,7 @@ internal sealed class ContextRequests : IRequestHandler
         }
         catch (TimeoutException passed) when (TimeLimits.HasPassed(passed))
         {
-            return null;
+            return request.Context.OverdueChildren(passed) is [_, ..] names ? names : null;
         }
     }
 

@@ -49,6 +49,7 @@ internal static class RunSettings
             "decision" => plan.Decision(DecisionOf(settings.Value(name))),
             "compensate" => plan.Compensate(settings.Choice(name)),
             "pivot" => settings.Choice(name) ? plan.Pivot() : plan,
+            "once" => settings.Choice(name) ? plan.Once() : plan,
             _ => throw new ArgumentException($"A run has no setting '{Text.Bounded(name, 50)}'.", nameof(name)),
         };
 

@@ -72,6 +72,7 @@ internal sealed class ProgramErrors
             effect?.Error?.Thrown,
             run?.RunId,
             run?.Status,
+            run?.StandingActs,
         };
     }
 

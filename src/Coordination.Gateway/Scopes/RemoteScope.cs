@@ -238,6 +238,10 @@ internal sealed class RemoteScope
         {
             open.GetValueOrDefault(request.Json.Count("target") ?? 0)?.Cancel();
         }
+        else if (request.Op == "lost")
+        {
+            NoteRace(request.Json.Count("target") ?? 0, request.Json.Flag("isLost"));
+        }
         else if (request.Op == "close")
         {
             streams.Close(request.Json.Count("target") ?? 0);
@@ -272,6 +276,22 @@ internal sealed class RemoteScope
                 $"The gateway does not know the request '{Text.Bounded(request.Op, 50)}'. Upgrade the coordination command.",
                 nameof(request)
             );
+        }
+    }
+
+    /// <summary>Notes that a request has lost a race, or that the code awaits it again. The flow that follows the request has its number.</summary>
+    private void NoteRace(int target, bool isLost)
+    {
+        if (scheduler is null || !open.ContainsKey(target))
+        {
+            return;
+        }
+
+        var number = 0;
+        ExecutionContext.Run(flows[target], _ => number = scheduler.Step.Current.After, null);
+        lock (scheduler.Step.Gate)
+        {
+            scheduler.Open.FirstOrDefault(call => call.Request.Number == number)?.IsReportedLost = isLost;
         }
     }
 
@@ -355,7 +375,7 @@ internal sealed class RemoteScope
         if (
             reason == "suspended"
             && !isCall
-            && batch.Items("requests").Any(request => request.Text("op") is not ("cancel" or "close" or "return"))
+            && batch.Items("requests").Any(request => request.Text("op") is not ("cancel" or "close" or "lost" or "return"))
         )
         {
             lock (scheduler!.Step.Gate)

@@ -60,6 +60,10 @@ internal sealed record ReleaseDefaults(string Release)
             SuspendsAtBackoff = true,
             KeepsFollowedFailures = true,
             RepeatsReads = true,
+            RefusesRepeatedChildRuns = true,
+            DoubtsSkippedActs = true,
+            GuardsChildRuns = true,
+            WatchesRaces = true,
             JudgesOfferedTools = true,
             RepeatsToolCalls = true,
             WatchesToolContexts = true,
@@ -98,6 +102,7 @@ internal sealed record ReleaseDefaults(string Release)
             ("failsAtUnhandledErrors", FailsAtUnhandledErrors),
             ("restoresToolContexts", RestoresToolContexts),
             ("tracesTimers", TracesTimers),
+            ("watchesRaces", WatchesRaces),
             ("refusesThreadsInTimeouts", RefusesThreadsInTimeouts),
         }
         where behavior.IsOn
@@ -167,6 +172,20 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether a step fails if it repeats an effect without saying whether that is a loop or a retry. Otherwise the run is marked.</summary>
     public bool RefusesRepeatedEffects { get; private init; }
+
+    /// <summary>The same for a child run.</summary>
+    public bool RefusesRepeatedChildRuns { get; private init; }
+
+    /// <summary>Whether a step stops if its history cannot tell a repeated act from one that a checkpoint has skipped. Otherwise it gets the earlier result.</summary>
+    public bool DoubtsSkippedActs { get; private init; }
+
+    /// <summary>
+    /// Whether a time limit cancels its child runs, and a step fails before it acts beside what a child run has left or may still do. Otherwise the run is marked.
+    /// </summary>
+    public bool GuardsChildRuns { get; private init; }
+
+    /// <summary>Whether a step notices the child runs and the questions that have lost a race.</summary>
+    public bool WatchesRaces { get; private init; }
 
     /// <summary>Whether a step in Python or TypeScript fails before it acts or waits, if it has done work that a replay would repeat or lose.</summary>
     public bool RefusesUnrecordedWork { get; private init; }

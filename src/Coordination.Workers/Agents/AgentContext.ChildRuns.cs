@@ -15,7 +15,7 @@ public abstract partial class AgentContext
     /// Starts a child run and waits durably for it to end. The step is suspended: it releases its slot, uses up no attempt, and restarts from its
     /// first line when the child run ends. This call then returns at once. Child runs that are awaited together run in parallel.
     /// </summary>
-    /// <param name="name">Identifies the child run within the step: 1 to 100 characters without spaces. Reusing a name with another plan fails.</param>
+    /// <param name="name">Identifies the child run within the step: 1 to 100 characters without spaces. Each child run needs its own.</param>
     /// <param name="plan">The child run's plan. It ends by the parent's deadline, and is cancelled if the step fails or is cancelled.</param>
     /// <param name="cancellationToken">Stops waiting; the child run goes on.</param>
     /// <returns>The completed child run.</returns>
@@ -32,7 +32,8 @@ public abstract partial class AgentContext
         RunPlan plan,
         object identity,
         CancellationToken cancellationToken,
-        bool checksCompensation = false
+        bool checksCompensation = false,
+        bool isVote = false
     )
     {
         if (string.IsNullOrEmpty(name) || name.Length > 100 || name.Any(c => c is <= ' ' or > '~'))
@@ -44,16 +45,25 @@ public abstract partial class AgentContext
         if (SessionIfAny is { } session)
         {
             session.Policy.CallingChild(name);
+            session.Children.Calling(name, isVote);
+            if (session.Scheduler.Current.TimeLimit.CanBeCanceled)
+            {
+                limitedChildren[name] = plan;
+            }
+
+            var isOnce = isVote || PlanBuilder.IsOnce(plan);
             var request = new Request(RequestKind.ChildRun, name, ArgumentHash.Of(identity, session.Defaults.SortsSets))
             {
                 IsKeyed = true,
+                MayBeRepeat = session.Repeated.MayBeRepeat(isOnce),
                 Content = () => ContentOf(plan),
             };
             session.NoteCleanUp();
             return session.ScheduleAsync(
                 request,
                 allocate: null,
-                call => AwaitChildAsync(call, plan, checksCompensation),
+                call => AwaitChildAsync(call, plan, checksCompensation, isOnce, isVote),
+                session.Repeated.Placed,
                 cancellationToken
             );
         }
@@ -153,7 +163,7 @@ public abstract partial class AgentContext
             : await OutputAsync<T>(name, child);
     }
 
-    private async Task<RunInfo> AwaitChildAsync(PendingCall call, RunPlan plan, bool checksCompensation)
+    private async Task<RunInfo> AwaitChildAsync(PendingCall call, RunPlan plan, bool checksCompensation, bool isOnce, bool isVote)
     {
         var (name, scheduler) = (call.Request.Name, Session.Scheduler);
         lock (scheduler.Gate)
@@ -170,10 +180,17 @@ public abstract partial class AgentContext
             }
         }
 
+        if (!call.IsKnown && call.Token.IsCancellationRequested && Session.Defaults.GuardsChildRuns && IsFirstRequest(call))
+        {
+            call.Value = UnsettledChildren.Write([]);
+            call.Token.ThrowIfCancellationRequested();
+        }
+
         try
         {
             var run = await StartAsync(name, plan, call.Token);
             call.At = run.EndedAt;
+            Session.Repeated.ReceivedChild(call, isOnce);
             Session.ChangedPrompts?.Values.NoteResult(run.Outputs.Values);
             Session.NoteTurnChildRun(name, plan, run);
             if (checksCompensation && call.Recorded is null)
@@ -194,7 +211,27 @@ public abstract partial class AgentContext
 
             call.At = failure.Run.EndedAt;
             Session.NoteTurnChildRun(name, plan, failure.Run);
+            Session.Repeated.ReceivedChild(call, isOnce);
+            var acts = isVote ? [] : await StandingActsAsync(call, failure.Run);
+            if (acts.Count > 0 && Session.Defaults.GuardsChildRuns)
+            {
+                throw new RunFailure(name, failure.Run with { StandingActs = acts });
+            }
+
             throw;
+        }
+        catch (OperationCanceledException) when (isVote)
+        {
+            call.Value = UnsettledChildren.Write([]);
+            throw;
+        }
+    }
+
+    private bool IsFirstRequest(PendingCall call)
+    {
+        lock (Session.Scheduler.Gate)
+        {
+            return Session.Scheduler.History.Named(RequestKind.ChildRun, call.Request.Name)[0] == call.Entry;
         }
     }
 

@@ -34,7 +34,7 @@ public abstract partial class AgentContext
 
     /// <summary>
     /// Waits for any calls, but no longer than a durable sleep. Unlike <see cref="Task.WhenAny(Task, Task)"/>, it stops waiting for the loser.
-    /// A child run that loses is not cancelled.
+    /// Under the defaults 0.7, it cancels a child run that loses and waits for its end. See <see cref="AcceptStandingActs"/> for what that leaves.
     /// </summary>
     /// <param name="name">Names this timeout; 1 to 90 characters.</param>
     /// <param name="limit">As for <see cref="SleepAsync"/>.</param>
@@ -46,6 +46,29 @@ public abstract partial class AgentContext
         TimeSpan limit,
         Func<CancellationToken, Task<T>> wait,
         CancellationToken cancellationToken = default
+    )
+    {
+        try
+        {
+            return await LimitAsync(name, limit, wait, cancellationToken);
+        }
+        catch (TimeoutException passed)
+        {
+            await CancelChildrenAsync(OverdueChildren(passed), cancellationToken);
+            throw;
+        }
+    }
+
+    /// <summary>Returns the names of the child runs that the caller of <see cref="LimitAsync"/> must cancel.</summary>
+    internal List<string> OverdueChildren(TimeoutException passed) =>
+        Session.Defaults.GuardsChildRuns && !Suspension.BlocksCaller ? TimeLimits.TakeChildren(passed) : [];
+
+    /// <summary>Like <see cref="WithTimeoutAsync"/>, but leaves the child runs to its caller.</summary>
+    internal async Task<T> LimitAsync<T>(
+        string name,
+        TimeSpan limit,
+        Func<CancellationToken, Task<T>> wait,
+        CancellationToken cancellationToken
     )
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);

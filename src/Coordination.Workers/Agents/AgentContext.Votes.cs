@@ -53,7 +53,7 @@ public abstract partial class AgentContext
             subject,
             options,
         };
-        return ResultOfVoteAsync(name, CallChildAsync(name, plan, identity, cancellationToken));
+        return ResultOfVoteAsync(name, CallChildAsync(name, plan, identity, cancellationToken, isVote: true));
     }
 
     private async Task<VoteOutput> ResultOfVoteAsync(string name, Task<RunInfo> child)

@@ -28,6 +28,27 @@ internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings se
         return end is { Status: "completed", ErasedAt: null } ? end : throw new RunFailure(name, end.AsStored());
     }
 
+    /// <summary>Cancels the child run and waits for its end. Nothing shows whether its submission is under way, so that is repeated first.</summary>
+    public async Task<RunInfo> CancelAsync(string name, RunPlan plan, StepScheduler scheduler, CancellationToken cancellationToken)
+    {
+        suspension.ThrowIfRaised();
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(settings.Stop, cancellationToken);
+        var generation = settings.Reversals?.GenerationOf(name) ?? "";
+        var end = await EndAsync(name, plan, allowed: false, scheduler, either.Token, generation, cancels: true);
+        return end is { Status: RunInfo.Rejected, Reason: ReasonCode.DepthExceeded } && MoreRuns.Said(settings.Answers) is true
+            ? await EndAsync(name, plan, allowed: true, scheduler, either.Token, cancels: true)
+            : end;
+    }
+
+    /// <summary>Returns the account of an ended child run. If that is empty although the run may have left something, it says why.</summary>
+    public async Task<IReadOnlyList<string>> StandingActsAsync(RunInfo end) =>
+        end.Status == RunInfo.Rejected ? []
+        : await runs.ActsAsync(end, settings.Stop) is [_, ..] acts ? acts
+        : end.ErasedAt is not null ? ["its acts are erased"]
+        : end.NotCompensated.Count > 0 ? [.. end.NotCompensated.Select(id => $"{id} (not compensated)")]
+        : end.Reason == ReasonCode.InDoubt ? [$"{end.FailedStep} (in doubt)"]
+        : [];
+
     /// <summary>A run that has ended cannot be repeated, so an operator's request starts another one in the place of one that has failed.</summary>
     private async Task<RunInfo> ReverseAsync(
         string name,
@@ -74,11 +95,12 @@ internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings se
         bool allowed,
         StepScheduler scheduler,
         CancellationToken cancellationToken,
-        string generation = ""
+        string generation = "",
+        bool cancels = false
     )
     {
         var id = ChildRunId.IdOf(step, settings.Undoes, name + generation, allowed);
-        var isInHistory = scheduler.Current.Call?.IsKnown is true;
+        var isInHistory = cancels || scheduler.Current.Call?.IsKnown is true;
         Wait wait;
         RunInfo? end;
         try
@@ -92,9 +114,14 @@ internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings se
 
             // Only a replay repeats a submission that was lost.
             wait = new Wait.ChildRuns([name]) { IsWatched = known is not null };
-            end =
-                await runs.CallAsync(id, plan, step, name, known, settings.MayHaveHistory || allowed, isInHistory, cancellationToken)
-                ?? await EndBeforeIdleAsync(id, wait, cancellationToken);
+            var mayBeThere = settings.MayHaveHistory || allowed || cancels;
+            end = await runs.CallAsync(id, plan, step, name, known, mayBeThere, isInHistory, cancellationToken);
+            if (end is null && cancels)
+            {
+                await runs.CancelChildAsync(id, step, isAccepted: known is not null, cancellationToken);
+            }
+
+            end ??= await EndBeforeIdleAsync(id, wait, cancellationToken);
         }
         catch (InvalidOperationException other) when (DatabaseSetup.FaultOf(other) is null)
         {

@@ -86,6 +86,7 @@ internal sealed partial class EffectSession : IStepCommands
             cancellationToken = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, flow.TimeLimit).Token;
         }
 
+        run = request is { IsAct: true, CancelsChild: false } ? Children.Guarded(flow, run) : run;
         return DeliverAsync(flow.Scope.RequestAsync(flow, request, allocate, call => RunAsync(call, run, placed), cancellationToken));
     }
 
@@ -266,6 +267,7 @@ internal sealed partial class EffectSession : IStepCommands
                 IsUndeclared = Failures.IsOpen,
                 FellBack = Failures.FellBack,
                 KeepsFollowedFailures = Defaults.KeepsFollowedFailures,
+                WatchesRaces = Defaults.WatchesRaces,
                 OmitsReplayedLogs = Defaults.OmitsReplayedLogsInDotNet,
                 Unrecorded = Unrecorded,
                 HasMessage = request => receives.GetValueOrDefault(request.Number)?.Message is not null,

@@ -31,6 +31,7 @@ internal sealed partial class EffectSession
         Mailbox = new Mailbox(settings, journal, Suspension);
         Failures = new StepFailures(journal) { RequiresDeclarations = settings.Command.Compensating };
         Repeated = new RepeatedEffects(this);
+        Children = new UnsettledChildren(this);
         Unrecorded = new UnrecordedWork(this);
         Swallowed = new SwallowedFailures(Failures);
         CutOffLoops = new CutOffLoops(Failures);
@@ -65,6 +66,8 @@ internal sealed partial class EffectSession
     public RepeatedReversals Reversals { get; }
 
     public RepeatedEffects Repeated { get; }
+
+    public UnsettledChildren Children { get; }
 
     public UnrecordedWork Unrecorded { get; }
 
@@ -267,14 +270,17 @@ internal sealed partial class EffectSession
             intent.Request with
             {
                 IsKeyed = true,
+                MayBeRepeat = Repeated.MayBeRepeat(intent),
             },
             added => added with { Key = intent.Key, Value = intent.ArgsHash },
             async pending =>
             {
-                var result = await RequestAsync(AsRequested(intent, pending.Request), call, probe, notes);
+                var numbered = Repeated.AfterSkipped(intent, pending.Request);
+                var result = await RequestAsync(AsRequested(numbered, pending.Request), call, probe, notes);
                 Repeated.Received(intent, pending);
                 return result;
             },
+            Repeated.Placed,
             CancellationToken.None
         );
     }

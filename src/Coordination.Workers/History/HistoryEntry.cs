@@ -23,6 +23,9 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
 {
     public const string EmbeddingForm = "embedding";
 
+    /// <summary>The <see cref="Hash"/> of a request that cancels the child run of its name, and waits for its end.</summary>
+    public const string CancellationHash = "cancellation";
+
     /// <summary>Rises within the step, from 1.</summary>
     public int Number { get; init; }
 
@@ -98,6 +101,9 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
     /// <summary>Whether every equal request of the step has the same result, because the arguments determine its key.</summary>
     public bool IsKeyed { get; init; }
 
+    /// <summary>Whether the step would stop or call again if this request repeated an equal one. The history does not store it.</summary>
+    internal bool MayBeRepeat { get; init; }
+
     /// <summary>Whether a model repeats an earlier call, which is not made again.</summary>
     public bool IsSuppressed { get; init; }
 
@@ -110,6 +116,8 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
     internal bool IsNameless =>
         Kind is RequestKind.Value or RequestKind.Sleep or RequestKind.RecordRead or RequestKind.Question
         || this is { Kind: RequestKind.Message, Hash: null };
+
+    internal bool CancelsChild => this is { Kind: RequestKind.ChildRun, Hash: CancellationHash };
 
     internal bool IsPrompt => Kind == RequestKind.Model && Form != EmbeddingForm;
 

@@ -62,7 +62,7 @@ internal sealed class IdleWatch(StepScheduler step)
         else if (!waiting.Exists(one => one.Scope.KeepsInMemory(one.Call.Waiting!.Wait)))
         {
             idleSince = activeAt;
-            Suspend([.. waiting.OrderBy(one => one.Call.Request.Number).Select(one => one.Call.Waiting!.Wait), .. Backoffs()]);
+            Suspend([.. WaitsOf([.. waiting.Select(one => one.Call)]), .. Backoffs()]);
         }
     }
 
@@ -122,7 +122,16 @@ internal sealed class IdleWatch(StepScheduler step)
         }
 
         var calls = step.Scopes.SelectMany(scope => scope.Open).Where(call => call.State == CallState.Waiting);
-        Suspend([.. calls.OrderBy(call => call.Request.Number).Select(call => call.Waiting!.Wait), .. Backoffs()], isIdle: false);
+        Suspend([.. WaitsOf([.. calls]), .. Backoffs()], isIdle: false);
+    }
+
+    /// <summary>Nobody is shown a question that has lost a race while the code waits for something else.</summary>
+    private static IEnumerable<Wait> WaitsOf(List<PendingCall> calls)
+    {
+        var awaited = calls.FindAll(call => call.Request.Kind != RequestKind.Question || !RaceLosers.HasLost(call));
+        return (awaited.Exists(call => !call.IsTimeLimit) ? awaited : calls)
+            .OrderBy(call => call.Request.Number)
+            .Select(call => call.Waiting!.Wait);
     }
 
     private bool IsIdle(ScopeScheduler scope, List<(ScopeScheduler, PendingCall)> waiting)

@@ -62,6 +62,15 @@ internal abstract class PendingCall(RequestState entry, CancellationToken token)
     /// <summary>Whether the call was cancelled in an earlier execution, and this one has not cancelled it yet.</summary>
     public bool AwaitsCancellation => State == CallState.Queued && Recorded?.CancelledAfterMs is not null && !token.IsCancellationRequested;
 
+    /// <summary>The task that <see cref="Deliver"/> completes.</summary>
+    public abstract Task Delivery { get; }
+
+    /// <summary>The tasks that depend on this call, and that <see cref="RaceLosers"/> has seen in a race.</summary>
+    public HashSet<Task>? Awaited { get; set; }
+
+    /// <summary>Whether a gateway's program has reported that the call has lost a race.</summary>
+    public bool IsReportedLost { get; set; }
+
     /// <summary>Whether the caller blocks its thread until the call ends.</summary>
     public bool IsBlocking { get; set; }
     public PendingWait? Waiting { get; set; }
@@ -97,6 +106,8 @@ internal sealed class PendingCall<T>(RequestState entry, Func<PendingCall, Task<
     private T? result;
 
     public Task<T> Task => delivered.Task;
+
+    public override Task Delivery => delivered.Task;
 
     public override async Task RunAsync() => result = await run(this);
 

@@ -71,6 +71,9 @@ internal sealed record SchedulerSettings
     /// <inheritdoc cref="ReleaseDefaults.KeepsFollowedFailures"/>
     public bool KeepsFollowedFailures { get; init; }
 
+    /// <summary>Whether <see cref="RaceLosers"/> watches the step's calls.</summary>
+    public bool WatchesRaces { get; init; }
+
     /// <inheritdoc cref="ReleaseDefaults.OmitsReplayedLogsInDotNet"/>
     public bool OmitsReplayedLogs { get; init; }
 

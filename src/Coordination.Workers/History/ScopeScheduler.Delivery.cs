@@ -339,6 +339,11 @@ internal sealed partial class ScopeScheduler
         (call.Entry.DeliveredAfter, call.DeliveredAt) = (Step.History.LastNumber, Step.Reached);
         Step.Delivered?.Invoke(call.Entry);
         open.Remove(call);
+        if (Settings.WatchesRaces)
+        {
+            RaceLosers.BeforeDelivery(call, open);
+        }
+
         var edits = call.Request.Key is { } key && Step.EarlierEdits.Remove(key, out var earlier) ? earlier : null;
         return () =>
         {

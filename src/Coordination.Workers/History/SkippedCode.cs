@@ -46,7 +46,7 @@ internal sealed class SkippedCode(Request checkpoint, HashSet<int> places, List<
         }
 
         firstIteration.Remove(old);
-        assumed ??= request.IsKeyed ? null : old.Request;
+        assumed ??= !request.IsKeyed || (request.MayBeRepeat && following.Count > 0) ? old.Request : null;
         return old;
     }
 

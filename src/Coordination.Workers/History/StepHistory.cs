@@ -68,6 +68,9 @@ internal sealed class StepHistory
 
     public List<RequestState> Excused { get; } = [];
 
+    /// <summary>The names of the child runs that have left acts, or that the code has stopped waiting for.</summary>
+    public SortedSet<string> DoubtfulChildren { get; } = new(StringComparer.Ordinal);
+
     public IEnumerable<RequestState> Requests => requests.Values;
 
     public RequestState? Find(int number) => requests.GetValueOrDefault(number);
@@ -92,6 +95,11 @@ internal sealed class StepHistory
                 state.FirstCompletedAfter ??= LastNumber;
                 (state.ExcusedAfter, lastCompleted) = (null, Math.Max(lastCompleted, state.Number));
                 LastWait = state.Request.IsWait ? LastNumber : LastWait;
+                if (state.Request.Kind == RequestKind.ChildRun && completion is { Value: not null } or { CancelledAfterMs: not null })
+                {
+                    DoubtfulChildren.Add(state.Request.Name);
+                }
+
                 break;
             case Amendment amendment:
                 // The requests of the new path have not started yet.

@@ -13,7 +13,7 @@ public sealed class Any_ordinary_code(ITestOutputHelper output)
 {
     private static readonly int Programs = TestSize.Of(ordinary: 100, full: 2_000);
 
-    /// <summary>The smallest program for each way in which release 0.5 broke the law.</summary>
+    /// <summary>The smallest program for each way in which a release broke the law.</summary>
     private static readonly Dictionary<string, Statement> Examples = new()
     {
         ["a caught failure"] = Statement.Of(Form.Catch, 0, Statement.Of(Form.Declined)) with { Handler = [Statement.Of(Form.Act)] },
@@ -22,6 +22,9 @@ public sealed class Any_ordinary_code(ITestOutputHelper output)
         ["a refused connection after a request"] = Statement.Of(Form.TwoRequests),
         ["a refusal after a request"] = Statement.Of(Form.TwoRequests, 1),
         ["a loop"] = Statement.Of(Form.Unscoped),
+        ["a loop with checkpoints"] = Statement.Of(Form.Monthly),
+        ["a loop over a child run"] = Statement.Of(Form.Monthly, 1),
+        ["a daily retry with checkpoints"] = Statement.Of(Form.Monthly, 10),
         ["a context variable"] = Statement.Of(Form.Tenant, 0, Statement.Of(Form.Act)),
         ["a value"] = Statement.Of(Form.Act, 1),
     };
@@ -83,7 +86,12 @@ public sealed class Any_ordinary_code(ITestOutputHelper output)
         var isAllowedStop = end switch
         {
             InputRequiredException question => Suspension.IsDoubt(question) && (trial.Crashes > 0 || Has(Form.TwoRequests)),
-            PermanentFailure repeat => Has(Form.Unscoped) && repeat.Message.Contains("add a key", StringComparison.Ordinal),
+            PermanentFailure repeat => (Has(Form.Unscoped) || Has(Form.Monthly))
+                && repeat.Message.Contains("as in a loop", StringComparison.Ordinal)
+                && (
+                    repeat.Message.Contains("add a key", StringComparison.Ordinal)
+                    || repeat.Message.Contains("its own name", StringComparison.Ordinal)
+                ),
             _ => false,
         };
         var isSame = isAllowedStop

@@ -37,6 +37,9 @@ internal sealed class PythonText : SourceText
                 Line("for _ in range(2):");
                 Indented(() => Show($"ctx.effect(\"{name}\", \"keyed\", None, lambda key: target.act(key, {place}, 0))"));
                 break;
+            case Form.Monthly:
+                Monthly(name, place, n);
+                break;
             case Form.Threaded:
                 Show($"ctx.read(\"{name}\", None, lambda: target.in_threads({n}))");
                 break;
@@ -82,6 +85,28 @@ internal sealed class PythonText : SourceText
                 Parallel(statement, name);
                 break;
         }
+    }
+
+    private void Monthly(string name, string place, int n)
+    {
+        Line($"{name}_first, out[:] = await ctx.kept({place}, (0, out))");
+        Line($"for {name} in range({name}_first, 3):");
+        Indented(() =>
+        {
+            Suspend();
+            var call = (n % 20) switch
+            {
+                0 => Effect(name, "keyed", $"target.act(key, {place}, 0)"),
+                1 => $"ctx.child({place}, \"child.v1\", {{}})",
+                < 10 => $"ctx.child({place} + f\":{{{name}}}\", \"child.v1\", {{}})",
+                _ => Effect(name, "keyed", $"target.act(key, {place}, 0) if {name} == 2 else target.decline(0)"),
+            };
+            Line("try:");
+            Indented(() => Show(call));
+            Line("except Declined:");
+            Indented(() => Line("out.append(\"declined\")"));
+            Line($"await ctx.keep({place}, ({name} + 1, out))");
+        });
     }
 
     private string Effect(string name, string effectClass, string call) =>

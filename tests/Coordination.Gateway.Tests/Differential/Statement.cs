@@ -21,6 +21,9 @@ internal enum Form
     /// <summary>A loop that repeats one effect without saying what it means.</summary>
     Unscoped,
 
+    /// <summary>Three rounds with checkpoints: a call that is declined twice, child runs, or rarely an undeclared repeat of either.</summary>
+    Monthly,
+
     /// <summary>A read whose function waits for a thread or a timer, under a time limit.</summary>
     Threaded,
 
@@ -45,7 +48,7 @@ internal enum Form
 /// <param name="Handler">Those of its <c>catch</c> or <c>finally</c>.</param>
 internal sealed record Statement(Form Form, int N, Statement[] Body, Statement[] Handler)
 {
-    private static readonly Form[] Leaves = [Form.Act, Form.Act, Form.Act, Form.Read, Form.Retried, Form.Threaded, Form.Call];
+    private static readonly Form[] Leaves = [Form.Act, Form.Act, Form.Act, Form.Read, Form.Retried, Form.Threaded, Form.Call, Form.Monthly];
     private static readonly Form[] Blocks =
     [
         Form.Catch,

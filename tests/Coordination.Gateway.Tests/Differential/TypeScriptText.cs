@@ -35,6 +35,9 @@ internal sealed class TypeScriptText : SourceText
                 Line("for (const _ of [0, 1])");
                 Indented(() => Show($"ctx.effect('{name}', 'keyed', null, ({{ key }}) => target.act(key, {place}, 0))"));
                 break;
+            case Form.Monthly:
+                Monthly(name, place, n);
+                break;
             case Form.Threaded:
                 Show($"ctx.read('{name}', null, () => target.afterTimer({n}))");
                 break;
@@ -79,6 +82,29 @@ internal sealed class TypeScriptText : SourceText
                 Parallel(statement, name);
                 break;
         }
+    }
+
+    private void Monthly(string name, string place, int n)
+    {
+        Line($"const {name}_kept = await ctx.kept({place}, {{ first: 0, out: [...out] }})");
+        Line($"out.splice(0, out.length, ...{name}_kept.out)");
+        Line($"for (let {name} = {name}_kept.first; {name} < 3; {name}++) {{");
+        Indented(() =>
+        {
+            Suspend();
+            var call = (n % 20) switch
+            {
+                0 => Effect(name, "keyed", $"target.act(key, {place}, 0)"),
+                1 => $"ctx.child({place}, 'child.v1', {{}})",
+                < 10 => $"ctx.child({place} + ':' + {name}, 'child.v1', {{}})",
+                _ => Effect(name, "keyed", $"({name} === 2 ? target.act(key, {place}, 0) : target.decline(0))"),
+            };
+            Line("try {");
+            Indented(() => Show(call));
+            Line("} catch (error) { if (!(error instanceof Declined)) throw error; out.push('declined') }");
+            Line($"await ctx.keep({place}, {{ first: {name} + 1, out }})");
+        });
+        Line("}");
     }
 
     private string Effect(string name, string effectClass, string call) =>

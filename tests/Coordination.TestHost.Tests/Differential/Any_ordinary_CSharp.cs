@@ -39,6 +39,9 @@ public sealed partial class Any_ordinary_CSharp(ITestOutputHelper output)
                 Handler = [Statement.Of(Form.Wait, 1)],
             },
         ],
+        ["a loop with checkpoints"] = [Statement.Of(Form.Monthly)],
+        ["a loop over a child run"] = [Statement.Of(Form.Monthly, 1)],
+        ["a daily retry with checkpoints"] = [Statement.Of(Form.Monthly, 10)],
         ["three bills"] = [Statement.Of(Form.Bill), Statement.Of(Form.Bill), Statement.Of(Form.Bill)],
         ["a retry on an injected context"] = [Statement.Of(Form.Database)],
         ["an entity that leaves a read"] = [Statement.Of(Form.Tracking)],
@@ -108,13 +111,14 @@ public sealed partial class Any_ordinary_CSharp(ITestOutputHelper output)
     private static async Task<Verdict[]> JudgeAsync(Statement[][] programs)
     {
         var compiled = CompiledProgram.Of(programs);
-        var worlds = Array.ConvertAll(programs, _ => new World());
+        var worlds = programs.Select((_, index) => new World { Number = index }).ToArray();
         await using var host = await CoordinationTestHost.StartAsync(
             coordination =>
                 coordination
                     .Services.AddSingleton(compiled)
                     .AddSingleton(worlds)
                     .AddScoped(_ => WorldOfStep.Value!.Open())
+                    .AddAgent<ErrandAgent>(Errand.Contract, agent => agent.Concurrency = Batch)
                     .AddAgent<Generated>(Generated.Contract, agent => agent.Concurrency = Batch),
             // A replay that only checks would repeat the unrecorded saves.
             new()
@@ -186,6 +190,7 @@ public sealed partial class Any_ordinary_CSharp(ITestOutputHelper output)
                 (world.Kills > 0 && stop?.QuestionId.StartsWith(InputRequired.EffectQuestion, StringComparison.Ordinal) is true)
                 || (Has(Form.Tracking) && CauseOfTracking.IsMatch(cause))
                 || (Has(Form.Value) && CauseOfValue.IsMatch(cause))
+                || (program.Any(statement => statement.HasRepeat) && cause.Contains("as in a loop", StringComparison.Ordinal))
             );
         var isSame = isAllowedStop
             ? done.Distinct().All(act => done.Count(act.Equals) <= plain.Count(act.Equals))
@@ -209,6 +214,21 @@ public sealed partial class Any_ordinary_CSharp(ITestOutputHelper output)
     private sealed record Verdict(string? Fault, bool HasCompleted, int Kills);
 
     private sealed record Number(int Index);
+
+    private sealed class ErrandAgent(World[] worlds) : IAgent<Errand, string>
+    {
+        public async Task<string> ExecuteAsync(Errand errand, AgentContext context, CancellationToken cancellationToken)
+        {
+            if (errand.Pays)
+                await context.Effect(
+                    "pay",
+                    EffectClass.Keyed,
+                    null,
+                    (key, _) => worlds[errand.World].ActAsync(errand.Name, key, Fault.None)
+                );
+            return errand.Fails ? throw new PermanentFailure("Refused.") : errand.Name;
+        }
+    }
 
     private sealed class Generated(CompiledProgram[] programs, World[] worlds, IServiceProvider services) : IAgent<Number, string>
     {

@@ -1,3 +1,4 @@
+using Coordination.Contracts;
 using Coordination.Workers;
 using Microsoft.EntityFrameworkCore;
 
@@ -47,6 +48,18 @@ public sealed class PlainContext(World world, BankDb injected)
         // The injected context's copies are stale now. Saving one would lose this update, which the engine need not reproduce.
         injected.ChangeTracker.Clear();
     }
+
+    public async Task<string> CallAsync(string name, AgentContract<Errand, string> agent, Errand errand)
+    {
+        await (errand.Pays ? world.ActAsync(errand.Name, null, Fault.None) : Task.CompletedTask);
+        return errand.Fails ? throw new RunFailure(name, new RunInfo { RunId = Guid.Empty, Status = RunInfo.Failed }) : errand.Name;
+    }
+
+    public void AcceptStandingActs(string name) { }
+
+    public T Kept<T>(string name, T otherwise) => otherwise;
+
+    public Task KeepAsync<T>(string name, T value) => Task.CompletedTask;
 
     public Task SleepAsync(TimeSpan duration) => Task.CompletedTask;
 

@@ -21,13 +21,14 @@ internal sealed record ScriptedRun(RunInfo Run, IReadOnlyList<string> Warnings)
     public static async Task<ScriptedRun> OfAsync(
         Script script,
         string defaults = TestDefaults.Newest,
-        Action<CoordinationBuilder>? configure = null
+        Action<CoordinationBuilder>? configure = null,
+        TimeSpan firstWait = default
     )
     {
         var token = TestContext.Current.CancellationToken;
         await using var host = await Scripted.StartAsync(script, new() { Defaults = defaults, ReplayEveryStep = false }, configure);
         var id = (await host.SubmitAsync("job", plan => plan.Within(TimeSpan.FromDays(2)))).RunId;
-        await host.AdvanceAsync(TimeSpan.Zero, token);
+        await host.AdvanceAsync(firstWait, token);
         if (await host.Runs.GetQuestionsAsync(id, token) is [{ QuestionId: "approve" }])
             await host.AnswerAsync(id, "approve", true, token);
         var run = await host.RunToEndAsync(id, token);

@@ -38,6 +38,11 @@ internal sealed class SourceText
             Form.Value => Value(id, n),
             Form.Database => Database(id, n),
             Form.Tracking => Tracking(id, n),
+            Form.Child => $$"""
+                try { {{log}}.Add(await {{Child(Name(id), pays: n % 3 != 1, fails: n % 3 > 0)}}); }
+                catch (RunFailure) { {{(n % 3 == 2 ? $"context.AcceptStandingActs({Name(id)});" : "")}} {{log}}.Add("failed"); }
+                """,
+            Form.Monthly => Monthly(id, n),
             Form.Catch => Catch(statement, id),
             Form.Finally => $"try {{\n{Block(statement.Body)}\n}} finally {{\n{Block(statement.Handler)}\n}}",
             Form.Using => $"await using (new Release(async () => {{\n{Block(statement.Handler)}\n}})) {{\n{Block(statement.Body)}\n}}",
@@ -59,6 +64,29 @@ internal sealed class SourceText
         return effectClass == "Pure"
             ? $"context.Read(\"{id}\", new {{ round = {round} }}, _ => world.ReadAsync({Name(id)}, Fault.{fault}))"
             : $"context.Effect({Tool(id, effectClass)}, null, (key, _) => world.ActAsync({Name(id)}, {(effectClass == "Irreversible" ? "null" : "key")}, Fault.{fault}))";
+    }
+
+    private static string Child(string name, bool pays = true, bool fails = false) =>
+        $"context.CallAsync({name}, Errand.Contract, new Errand(world.Number, {name}, {(pays ? "true" : "false")}, {(fails ? "true" : "false")}))";
+
+    private string Monthly(string id, int n)
+    {
+        var act = $"world.ActAsync({Name(id)}, key, Fault.None)";
+        var call = (n % 20) switch
+        {
+            0 => $"context.Effect(new EffectTool({Name(id)}, EffectClass.Keyed), null, (key, _) => {act})",
+            1 => Child(Name(id)),
+            < 10 => Child($"{Name(id)} + \":\" + {id}"),
+            _ =>
+                $"context.Effect({Tool(id, "Keyed")}, null, (key, _) => {id} == 2 ? {act} : world.FailAsync(new PermanentFailure(\"Refused.\")))",
+        };
+        return $$"""
+            for (var {{id}} = context.Kept({{Name(id)}}, 0); {{id}} < 3; {{id}}++) {
+                await context.SleepAsync(TimeSpan.FromMinutes(5));
+                try { await {{call}}; } catch (EffectFailure) { }
+                await context.KeepAsync({{Name(id)}}, {{id}} + 1);
+            }
+            """;
     }
 
     private string Failing(string id, int n) =>

@@ -22,6 +22,12 @@ internal enum Form
 
     /// <summary>Code on EF Core that no replay can reproduce.</summary>
     Tracking,
+
+    /// <summary>A child run that pays, that fails, or that pays and then fails.</summary>
+    Child,
+
+    /// <summary>Three rounds with checkpoints: a call that is declined twice, child runs, or rarely an undeclared repeat of either.</summary>
+    Monthly,
     Catch,
     Finally,
     Using,
@@ -38,7 +44,19 @@ internal enum Form
 /// <param name="Handler">Those of its <c>catch</c>, its <c>finally</c> or its disposal.</param>
 internal sealed record Statement(Form Form, int N, Statement[] Body, Statement[] Handler)
 {
-    private static readonly Form[] Leaves = [Form.Act, Form.Act, Form.Act, Form.Bill, Form.Wait, Form.Value, Form.Database];
+    private static readonly Form[] Leaves =
+    [
+        Form.Act,
+        Form.Act,
+        Form.Act,
+        Form.Bill,
+        Form.Wait,
+        Form.Value,
+        Form.Database,
+        Form.Child,
+        Form.Monthly,
+    ];
+    private static readonly Form[] BranchLeaves = [Form.Act, Form.Act, Form.Act, Form.Wait, Form.Child];
     private static readonly Form[] Blocks =
     [
         Form.Catch,
@@ -50,6 +68,9 @@ internal sealed record Statement(Form Form, int N, Statement[] Body, Statement[]
         Form.Parallel,
         Form.Parallel,
     ];
+
+    /// <summary>Whether it repeats an act without saying what that means.</summary>
+    public bool HasRepeat => (Form == Form.Monthly && N % 20 < 2) || Body.Concat(Handler).Any(inner => inner.HasRepeat);
 
     public static Statement Of(Form form, int n = 0, params Statement[] body) => new(form, n, body, []);
 
@@ -74,7 +95,7 @@ internal sealed record Statement(Form Form, int N, Statement[] Body, Statement[]
         {
             var leaf =
                 mayFail && random.Next(3) == 0 ? Form.Failing
-                : isBranch ? (random.Next(4) == 0 ? Form.Wait : Form.Act)
+                : isBranch ? BranchLeaves[random.Next(BranchLeaves.Length)]
                 : random.Next(40) == 0 ? Form.Tracking
                 : Leaves[random.Next(Leaves.Length)];
             return Of(leaf, n);

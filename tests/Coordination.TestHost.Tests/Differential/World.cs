@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Coordination.Contracts;
 using Coordination.Workers;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
@@ -40,6 +41,9 @@ public sealed class World : IDisposable
 
     /// <summary>Kills the calling attempt; null in a plain run.</summary>
     public Func<Task>? Kill { get; set; }
+
+    /// <summary>Lets a child run find this world.</summary>
+    public int Number { get; init; }
 
     public int Kills => Math.Min(kills, MaxKills);
 
@@ -100,6 +104,12 @@ public sealed class World : IDisposable
             _ => name,
         };
     }
+}
+
+/// <summary>The input of a child run.</summary>
+public sealed record Errand(int World, string Name, bool Pays, bool Fails)
+{
+    public static AgentContract<Errand, string> Contract { get; } = new("errand");
 }
 
 public sealed class BankDb(DbContextOptions<BankDb> options) : DbContext(options)

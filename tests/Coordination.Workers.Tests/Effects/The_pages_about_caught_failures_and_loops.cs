@@ -74,7 +74,7 @@ public sealed class The_pages_about_caught_failures_and_loops
             {
                 return await context.CallAsync("flight", Agents.Flights, order, token);
             }
-            catch (RunFailure)
+            catch (RunFailure failure) when (failure.Run.StandingActs.Count == 0)
             {
                 return await context.CallAsync("train", Agents.Trains, order, token);
             }

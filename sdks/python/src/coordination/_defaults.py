@@ -17,6 +17,7 @@ Behavior = Literal[
     "omitsReplayedLogs",
     "restoresToolContexts",
     "refusesThreadsInTimeouts",
+    "watchesRaces",
 ]
 
 # A gateway of release 0.6 sends only the name of a step's defaults.

@@ -52,7 +52,8 @@ def from_wire(wire: JsonObject) -> Failure:
             )
         case "run":
             run_id = UUID(wire["runId"]) if wire.get("runId") else None
-            failure = ChildRunFailure(message, code, run_id=run_id, status=wire.get("status"))
+            acts = tuple(wire.get("standingActs") or ())
+            failure = ChildRunFailure(message, code, run_id=run_id, status=wire.get("status"), standing_acts=acts)
         case "invalid":
             failure = InvalidRequest(message, code)
         case "permanent":

@@ -54,7 +54,7 @@ class ActivationLoop(asyncio.SelectorEventLoop):
         if not (scope and scope.is_step):
             return super().create_task(coro, **options)
         task = StepTask(coro, loop=self, **options)
-        task.parent = asyncio.current_task(self)
+        task.parent, task.scope = asyncio.current_task(self), scope
         scope.tasks.add(task)
         task.add_done_callback(scope.tasks.discard, context=Context())
         return task

@@ -86,12 +86,35 @@ class StepTask(asyncio.Task[Any]):
     """Knows whether anything has waited for it, which tells the loser of a race from a forgotten task."""
 
     parent: "asyncio.Task[Any] | None" = None
+    scope: "Scope | None" = None
     is_awaited = False
+    has_lost = False
+    """Whether its last awaiter has stopped waiting for it, as `asyncio.wait` does when another task has won."""
+    _awaiters = 0
 
     def add_done_callback(self, callback: Callable[[Any], object], /, *, context: Context | None = None) -> None:
         # A set that only keeps tasks alive does not wait for them.
-        self.is_awaited |= not isinstance(getattr(callback, "__self__", None), set)
+        if not isinstance(getattr(callback, "__self__", None), set):
+            self.is_awaited = True
+            self._count_awaiters(1)
         super().add_done_callback(callback, context=copy_context() if context is None else context)
+
+    def remove_done_callback(self, callback: Callable[[Any], object], /) -> int:
+        removed = super().remove_done_callback(callback)
+        if removed:
+            self._count_awaiters(-removed)
+        return removed
+
+    def _count_awaiters(self, change: int) -> None:
+        self._awaiters += change
+        if self.has_lost != (self._awaiters == 0):
+            self.has_lost = not self.has_lost
+            if self.scope is not None:
+                self.scope.races_have_changed = True
+
+
+def _has_lost(task: asyncio.Task[Any] | None) -> bool:
+    return isinstance(task, StepTask) and not task.done() and (task.has_lost or _has_lost(task.parent))
 
 
 def _is_forgotten(task: asyncio.Task[Any] | None) -> bool:
@@ -145,6 +168,9 @@ class Scope:
         self.tasks: set[asyncio.Task[Any]] = set()
         self.unawaited: dict[object, str] = {}
         self.streams: set[int] = set()
+        self.races_have_changed = False
+        self._racers: dict[int, bool] = {}
+        """The open child runs and questions, and whether the gateway knows that they have lost a race."""
         self.closed = False
         self.has_failed = False
         self.is_replaying = bool(self.is_step and start.get("isReplay"))
@@ -219,6 +245,9 @@ class Scope:
             future.cancel()
         else:
             self.pending[pending.id] = pending
+            if op in ("child", "ask") and self.has("watchesRaces"):
+                self._racers[pending.id] = False
+                self.races_have_changed |= _has_lost(pending.task)
         if advances:
             AFTER.set(pending.id)
         return pending
@@ -229,6 +258,7 @@ class Scope:
         self.is_replaying = bool(message.get("isReplay"))
         self.activity.mark()
         pending = self.pending.pop(message["request"], None)
+        self._racers.pop(message["request"], None)
         if pending is None or pending.future.done():
             return
         if (error := message.get("error")) is None:
@@ -278,7 +308,18 @@ class Scope:
         while self.pending:
             self.pending.popitem()[1].future.cancel()
 
+    def _report_races(self) -> None:
+        if not self.races_have_changed or self.closed:
+            return
+        self.races_have_changed = False
+        for target, was_lost in self._racers.items():
+            if _has_lost(self.pending[target].task) != was_lost:
+                self._racers[target] = not was_lost
+                # A batch is flushed outside any flow.
+                Context().run(self._append, "lost", {"target": target, "isLost": not was_lost})
+
     def _post(self, op: str, members: JsonObject) -> int:
+        self._report_races()
         if self.unrecorded.has_ids and op in _PLACES and "error" not in members:
             self.unrecorded.check_ids(encode(members), _PLACES[op])
         if op == "return" and self.unrecorded.changed:
@@ -337,6 +378,7 @@ class Scope:
             self.notify("return", value=None, unrecordable=f"its result was not kept: {cause}")
 
     def _flush(self) -> None:
+        self._report_races()
         if not self.closed and (self._batch or self._in_activation):
             ends = b',"ends":true' if self._in_activation else b""
             self._write(b'{"type":"batch","scope":%d,"requests":[%b]%b}' % (self.number, b",".join(self._batch), ends))

@@ -14,10 +14,13 @@ async def timeout(name: str, limit: Duration) -> AsyncIterator[None]:
     before = AFTER.get()
     timer = current_scope().open("timeout", {"name": name, "ms": milliseconds(limit)})
     inside, outer = True, DURABLE_LIMIT.get()
+    has_passed = False
     DURABLE_LIMIT.set(name)
 
     def expire(future: asyncio.Future[Json]) -> None:
+        nonlocal has_passed
         if inside and not future.cancelled():
+            has_passed = future.exception() is None
             block.reschedule(float("-inf"))
 
     try:
@@ -33,3 +36,5 @@ async def timeout(name: str, limit: Duration) -> AsyncIterator[None]:
         AFTER.set(before)
         DURABLE_LIMIT.set(outer)
         timer.cancel()
+        if has_passed and (children := timer.future.result()):
+            await timer.scope.request("cancelChildren", names=children)

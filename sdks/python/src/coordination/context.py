@@ -399,6 +399,14 @@ class Context:
         )
         return load_recorded(output, returns)
 
+    def accept_standing_acts(self, name: str) -> None:
+        """Let the step act, whatever the child run of this name has left or still does. This undoes nothing.
+
+        Under the defaults 0.7, a step otherwise fails before its next act if a child run has failed or passed a time
+        limit with an act that stands or is in doubt, or if it has lost a race and still runs.
+        """
+        current_scope().notify("accept", name=name)
+
     async def start(
         self,
         agent: "Agent[In, Any] | Contract[In, Any] | str",

@@ -70,11 +70,21 @@ class EffectFailure(Failure):
 
 
 class ChildRunFailure(Failure):
-    """A child run has ended without completing."""
+    """A child run has ended without completing.
+
+    Under the defaults 0.7, `standing_acts` names its acts that stand or are in doubt.
+    """
 
     def __init__(
-        self, message: str, code: str | None = None, *, run_id: UUID | None = None, status: str | None = None
+        self,
+        message: str,
+        code: str | None = None,
+        *,
+        run_id: UUID | None = None,
+        status: str | None = None,
+        standing_acts: tuple[str, ...] = (),
     ) -> None:
         super().__init__(message, code)
         self.run_id = run_id
         self.status = status
+        self.standing_acts = standing_acts

@@ -97,6 +97,8 @@ class ChildSettings(RunSettings, total=False):
     """Whether the child's agent undoes the completed child run if this run does not complete."""
     pivot: bool
     """Makes the child run the point of no return: once it has completed, nothing is undone."""
+    once: bool
+    """Whether one run is enough, so that a further call with its name gets the same output or failure."""
 
 
 _DURATIONS = {"hold": "holdMs", "deadline": "deadlineMs", "timeout": "timeoutMs"}

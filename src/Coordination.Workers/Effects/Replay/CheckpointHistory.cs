@@ -99,6 +99,7 @@ internal class CheckpointHistory(EffectSession session, StepScheduler scheduler,
             if (checkpoint is not null && checkpoint.Request.Scope == flow.Scope.Key)
             {
                 var skipped = flow.Scope.Replay.Skip(read, checkpoint);
+                session.Repeated.Skip(skipped, checkpoint.Number);
                 if (!passedOver.Any(one => one.Request.Name == name))
                 {
                     skippedTo.Add((flow.Scope, name));

@@ -15,6 +15,7 @@ internal static class TimeoutRace
         var expiry = CancellationTokenSource.CreateLinkedTokenSource(scheduler.Current.TimeLimit);
         var race = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var (token, winner) = (race.Token, new TaskCompletionSource<T>());
+        var (scope, overdue) = (scheduler.Current.Scope, new List<string>());
         _ = CompeteAsync(ExpireAsync(startSleep(token)), cancels: expiry);
         Flow.Current = scheduler.Current with { TimeLimit = expiry.Token };
         _ = CompeteAsync(WorkAsync(), cancels: null);
@@ -25,7 +26,7 @@ internal static class TimeoutRace
         async Task<T> ExpireAsync(Task sleep)
         {
             await sleep;
-            throw TimeLimits.Passed(name, limit);
+            throw TimeLimits.Passed(name, limit, overdue);
         }
 
         // The limit cancels the work itself, because AskPerson blocks the thread that started the work.
@@ -42,12 +43,28 @@ internal static class TimeoutRace
                 // After a suspension the work goes on, so that its next call can resume the step.
                 if (!scheduler.Settings.Suspension.BlocksCaller)
                 {
+                    var waiting = cancels is null ? [] : AwaitedChildren(scope);
                     cancels?.Cancel();
+                    overdue.AddRange(waiting.Except(cancels is null ? [] : AwaitedChildren(scope), StringComparer.Ordinal));
                     decided.Cancel();
                 }
             }
 
             winner.SetFromTask(arm);
+        }
+    }
+
+    private static List<string> AwaitedChildren(ScopeScheduler scope)
+    {
+        lock (scope.Step.Gate)
+        {
+            return
+            [
+                .. scope
+                    .Open.Where(call => call is { Request.Kind: RequestKind.ChildRun, CallerToken.IsCancellationRequested: false })
+                    .OrderBy(call => call.Request.Number)
+                    .Select(call => call.Request.Name),
+            ];
         }
     }
 }

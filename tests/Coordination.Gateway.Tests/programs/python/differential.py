@@ -176,6 +176,7 @@ class Direct:
 
     def __init__(self) -> None:
         self._keys = map(str, itertools.count())
+        self._children: set[str] = set()
 
     async def effect(self, name: str, kind: str, args: object, function: Callable[[str], Any], **options: Any) -> Any:
         return await function(next(self._keys))
@@ -187,8 +188,11 @@ class Direct:
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(0)
 
-    async def child(self, *call: object, **settings: object) -> str:
-        return "done"
+    async def child(self, name: str, *call: object, **settings: object) -> str:
+        """A second run has another output, which shows a repeat that the engine has dropped."""
+        output = "again" if name in self._children else "done"
+        self._children.add(name)
+        return output
 
     async def vote(self, name: str, policy: str, question: str, options: list[str]) -> BallotChoice[str]:
         return BallotChoice(options[0], "DECIDED", uuid.UUID(int=0))

@@ -127,17 +127,18 @@ class Target {
 let keys = 0
 
 /** A context that only calls its functions. */
-const direct = {
+const direct = (children = new Set<string>()) => ({
   effect: async (_name: string, _class: string, _args: unknown, call: (call: object) => unknown) => call({ key: `${keys++}` }),
   read: async (_name: string, _args: unknown, call: () => unknown) => call(),
   sleep: async () => {},
-  child: async () => 'done',
+  // A second run has another output, which shows a repeat that the engine has dropped.
+  child: async (name: string) => (children.size === children.add(name).size ? 'again' : 'done'),
   vote: async (_name: string, _policy: string, _question: string, options: string[]) => ({ choice: options[0] }),
   start: async () => 'id',
   kept: async (_name: string, otherwise: unknown) => otherwise,
   keep: async () => {},
   show: () => {},
-}
+})
 
 const targets = new Map<string, Target>()
 const names = { Declined, deafUrl, EffectFailure, post, retry, settled, show, SoldOut, tenants, url, z }
@@ -155,7 +156,7 @@ const differential = agent('differential.v1', { input: Trial }, async ({ source,
     return { results: out, calls: [] }
   }
   try {
-    await run(direct, target, out, ...Object.values(names))
+    await run(direct(), target, out, ...Object.values(names))
     return { results: out, calls: target.calls }
   } catch (error) {
     return { calls: target.calls, error: (error as Error).message }
