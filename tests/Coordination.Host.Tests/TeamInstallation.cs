@@ -297,6 +297,8 @@ public sealed class TeamInstallation : IAsyncLifetime
                 return await new Listener().ExecuteAsync(input, context, cancellationToken);
             if (input.Note == "vote")
                 return input with { Note = await Votes.When_a_team_awaits_a_vote.VoteAsync(input, context, cancellationToken) };
+            if (input.Note.StartsWith("fallback", StringComparison.Ordinal))
+                await When_a_team_falls_back_after_a_child_run.TryAsync(input, context, cancellationToken);
             if (input.Note == "delegate")
                 return await context.CallAsync<Parcel>(
                     "child",

@@ -245,7 +245,7 @@ export class Context {
   }
 
   /**
-   * Limits a block durably. An effect or a child run that the block was waiting for goes on.
+   * Limits a block durably. An effect that the block was waiting for goes on. Under the defaults 0.7, a child run is cancelled and awaited.
    *
    * @throws TimeoutError The limit has passed. The block's signal is aborted, and its calls of the context are rejected.
    */

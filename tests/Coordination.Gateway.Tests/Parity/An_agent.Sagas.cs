@@ -119,13 +119,14 @@ public abstract partial class An_agent
     }
 
     [Fact]
-    public async Task Is_warned_if_it_goes_on_after_a_child_whose_undo_has_failed()
+    public async Task Is_stopped_and_warned_if_it_goes_on_after_a_child_whose_undo_has_failed()
     {
         target.Faults["cancel a"] = "refused";
         var run = await SubmitAsync(Child("compensate", Book("a"), Fail), Book("b"));
 
-        await Host.RunToEndAsync(run, Token);
+        (await Host.RunToEndAsync(run.RunId, Token)).Detail!.ShouldContain("'c-a' has left acts that stand");
 
+        target.Acts.ShouldNotContain("book b");
         (await WarningsAsync(run)).ShouldHaveSingleItem().ShouldContain("'c-a' has not undone all of its work");
     }
 

@@ -287,7 +287,7 @@ class Context:
     def timeout(self, name: str, limit: Duration) -> AbstractAsyncContextManager[None]:
         """Limit an `async with` block like `asyncio.timeout`, but durably. It raises `TimeoutError`.
 
-        An effect or a child run that the block was waiting for goes on.
+        An effect that the block was waiting for goes on. Under the defaults 0.7, a child run is cancelled and awaited.
         """
         return _timeout.timeout(name, limit)
 
