@@ -8,9 +8,11 @@ namespace Coordination.TestHost.Tests.Differential;
 /// <summary>A checkpoint changes only the cost, and a repeated child run is treated like a repeated effect.</summary>
 public sealed class A_repeat_in_a_loop
 {
-    private static readonly TimeSpan Day = TimeSpan.FromHours(1);
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
     private readonly ConcurrentQueue<string> calls = new();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory, InlineData("0.6"), InlineData(TestDefaults.Newest)]
     public async Task Stops_the_step_although_a_checkpoint_has_skipped_the_first_effect(string defaults)
@@ -42,7 +44,7 @@ public sealed class A_repeat_in_a_loop
                 await ChargeAsync(context);
                 for (var month = first; month < 3; month++)
                 {
-                    await context.SleepAsync(Day, token);
+                    await context.SleepAsync(Hour, token);
                     await context.KeepAsync("next", month + 1);
                 }
 
@@ -63,7 +65,7 @@ public sealed class A_repeat_in_a_loop
                 {
                     await ChargeAsync(context);
                     await context.KeepAsync("next", month + 1);
-                    await context.SleepAsync(Day, token);
+                    await context.SleepAsync(Hour, token);
                 }
 
                 return "done";
@@ -78,7 +80,9 @@ public sealed class A_repeat_in_a_loop
     [Theory, InlineData(true), InlineData(false)]
     public async Task Stops_the_step_at_a_child_run_and_shows_both_intents(bool keeps)
     {
-        var run = await ScriptedRun.OfAsync(Parent((context, _) => context.CallAsync("pay", Scripted.Contract, new("child")), keeps));
+        var run = await ScriptedRun.OfAsync(
+            Parent((context, _) => context.CallAsync("pay", Scripted.Contract, new("child"), Token), keeps)
+        );
 
         (run.Status, calls.Count).ShouldBe((RunInfo.Failed, 1));
         run.Result!.ShouldMatch("child run 'pay' again.*as in a loop.*as in a retry");
@@ -87,7 +91,10 @@ public sealed class A_repeat_in_a_loop
     [Fact]
     public async Task Marks_the_run_at_a_child_run_under_earlier_defaults()
     {
-        var run = await ScriptedRun.OfAsync(Parent((context, _) => context.CallAsync("pay", Scripted.Contract, new("child"))), "0.6");
+        var run = await ScriptedRun.OfAsync(
+            Parent((context, _) => context.CallAsync("pay", Scripted.Contract, new("child"), Token)),
+            "0.6"
+        );
 
         (run.Status, calls.Count).ShouldBe((RunInfo.Completed, 1));
         run.Warnings.ShouldHaveSingleItem().ShouldContain("child run 'pay' again");
@@ -103,7 +110,8 @@ public sealed class A_repeat_in_a_loop
                         isRetry ? "pay" : $"pay:{month}",
                         Scripted.Contract,
                         new("child"),
-                        isRetry ? plan => plan.Once() : null
+                        isRetry ? plan => plan.Once() : null,
+                        Token
                     )
             )
         );
@@ -115,7 +123,7 @@ public sealed class A_repeat_in_a_loop
     {
         for (var month = keeps ? context.Kept("next", 0) : 0; month < 3; month++)
         {
-            await context.SleepAsync(Day);
+            await context.SleepAsync(Hour);
             await pay(month);
             await (keeps ? context.KeepAsync("next", month + 1) : Task.CompletedTask);
         }
