@@ -124,6 +124,7 @@ public sealed class When_an_agent_swallows_a_suspension
                 context.CallAsync("slow", Embedded.PlanOf(slow)),
                 context.CallAsync("fast", Embedded.PlanOf(fast))
             );
+            context.AcceptStandingActs("slow");
             // Longer than the loser would wait in its slot.
             await context.Read("think", null, token => Task.Delay(1_200, token).ContinueWith(_ => 0, TaskScheduler.Default));
             await shop.PayAsync(context, 500);

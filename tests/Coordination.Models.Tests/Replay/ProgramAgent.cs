@@ -115,8 +115,8 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
             Op.Check => (await context.TryReceiveAsync<string>(name))?.Id ?? "",
             Op.Child when HasVoters && path.Length % 2 == 0 =>
                 $"{await context.VoteAsync<DayOfWeek>($"{path}={value}", "days", "When?", act)}",
-            Op.Child when path.Length % 2 == 0 => await context.CallAsync($"{path}:{value}", ChildContract, new(world.Seed, act)),
-            Op.Child => await context.CallAsync<string>($"{path}:{value}", "child", new { world.Seed, act }),
+            Op.Child when path.Length % 2 == 0 => await context.CallAsync(Accepted($"{path}:{value}"), ChildContract, new(world.Seed, act)),
+            Op.Child => await context.CallAsync<string>(Accepted($"{path}:{value}"), "child", new { world.Seed, act }),
             Op.Submit => await CurrentStep.OnceAsync(
                 "submission",
                 new { act },
@@ -206,6 +206,13 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
         {
             semaphore.Release();
         }
+    }
+
+    /// <summary>A program goes on beside a child run that has lost a race.</summary>
+    private string Accepted(string child)
+    {
+        context.AcceptStandingActs(child);
+        return child;
     }
 
     private async Task<string> CallToolsAsync(Node node, string path, string value, Func<int, Task<string>> branch)

@@ -110,6 +110,8 @@ class Interpreter:
                 vote = await ctx.vote(f"{path}={value}", "days", "When?", ["Monday", "Friday"], subject=path)
                 return f"{vote.choice} {vote.ballot_id}"
             case "Child":
+                # A program goes on beside a child run that has lost a race.
+                ctx.accept_standing_acts(f"{path}:{value}")
                 return await ctx.child(f"{path}:{value}", "child.v1", {"act": f"{path} {value}"}, returns=str, compensate=True)
             case "Ask":
                 return await ctx.ask(name, f"{path} {value}", str)

@@ -117,6 +117,8 @@ class Interpreter {
       case 'Submit':
         return ctx.start('child.v1', { act: `${path} ${value}` }, { detached: true })
       case 'Child': {
+        // A program goes on beside a child run that has lost a race.
+        if (path.length % 2) ctx.acceptStandingActs(`${path}:${value}`)
         if (path.length % 2)
           return ctx.child(`${path}:${value}`, 'child.v1', { act: `${path} ${value}` }, { returns: z.string(), compensate: true })
         const vote = await ctx.vote(`${path}=${value}`, 'days', 'When?', ['Monday', 'Friday'], { subject: path })
