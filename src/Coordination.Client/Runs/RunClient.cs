@@ -406,9 +406,9 @@ public sealed partial class RunClient
         await work.CommitAsync(cancellationToken);
     }
 
-    /// <summary>Returns the account of a run, also of one that has completed.</summary>
+    /// <summary>Returns the account of a run, also of one that has completed. It omits the scopes' values, because it reaches logs and callers.</summary>
     internal async Task<IReadOnlyList<string>> ActsAsync(RunInfo run, CancellationToken cancellationToken) =>
-        (await RunAccount.ReadAsync(units, run.JoinedRunId ?? run.RunId, cancellationToken)).Descriptions;
+        (await RunAccount.ReadAsync(units, run.JoinedRunId ?? run.RunId, cancellationToken)).DescriptionsForCaller;
 
     /// <inheritdoc cref="RunQueries.SubmittedAsync"/>
     internal Task<IReadOnlyList<RunInfo>> SubmittedAsync(Guid[] runIds, CancellationToken cancellationToken) =>
