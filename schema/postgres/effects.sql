@@ -38,8 +38,12 @@ CREATE TABLE coordination.effect_guard (
     run_id uuid NOT NULL,
     step_id character varying(64) NOT NULL,
     held_until timestamp with time zone NOT NULL,
+    allowance character varying(64),
+    amount text,
     CONSTRAINT pk_effect_guard PRIMARY KEY (tenant, guard)
 );
+CREATE INDEX ix_effect_guard_allowance ON coordination.effect_guard USING btree (allowance) WHERE allowance IS NOT NULL;
+CREATE INDEX ix_effect_guard_effect ON coordination.effect_guard USING btree (effect_key);
 CREATE INDEX ix_effect_guard_until ON coordination.effect_guard USING btree (held_until);
 
 CREATE TABLE coordination.effect_journal (

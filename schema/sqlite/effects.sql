@@ -37,8 +37,12 @@ CREATE TABLE "effect_guard" (
     "run_id" TEXT NOT NULL,
     "step_id" TEXT NOT NULL,
     "held_until" INTEGER NOT NULL,
+    allowance TEXT,
+    amount TEXT,
     CONSTRAINT "pk_effect_guard" PRIMARY KEY ("tenant", "guard")
 );
+CREATE INDEX ix_effect_guard_allowance ON effect_guard (allowance) WHERE allowance IS NOT NULL;
+CREATE INDEX ix_effect_guard_effect ON effect_guard (effect_key);
 CREATE INDEX "ix_effect_guard_until" ON "effect_guard" ("held_until");
 
 CREATE TABLE "effect_journal" (

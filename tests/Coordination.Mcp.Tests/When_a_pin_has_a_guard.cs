@@ -7,7 +7,7 @@ namespace Coordination.Mcp.Tests;
 [Trait("kind", "security")]
 public sealed class When_a_pin_has_a_guard
 {
-    private const string Guard = """{"requires":{"kind":"member","equal":{"to":"/name"},"otherwise":"refuse"}}""";
+    private const string Guard = """{"requires":{"kind":"member","equal":{"to":"/name"},"perCall":true,"otherwise":"refuse"}}""";
     private const string Source = """{"trusts":{"member":"/members/*"}}""";
 
     [Theory]

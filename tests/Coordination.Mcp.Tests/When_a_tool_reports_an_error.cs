@@ -92,5 +92,19 @@ public sealed class When_a_tool_reports_an_error
         site.Calls.Count.ShouldBe(reads + 4);
     }
 
+    [Theory, InlineData("{}"), InlineData(NotDone)]
+    public async Task An_equal_write_after_a_success_fails_the_step_and_names_the_option_that_repeats_it(string settings)
+    {
+        await using var site = await Site.PinnedAsync(send: settings);
+        var (context, mail) = (new TestAgentContext { Defaults = Testing.TestDefaults.Newest }, site.Load());
+        await context.CallMcpAsync(mail, "send", new { to = "ada" });
+        await context.CallMcpAsync(mail, "send", new { to = "ada" }, repetition: 1);
+
+        var failure = await Should.ThrowAsync<PermanentFailure>(() => context.CallMcpAsync(mail, "send", new { to = "ada" }));
+
+        failure.Message.ShouldContain("its own number as repetition");
+        site.Calls.Count.ShouldBe(2);
+    }
+
     private static string NamesOf(Site site) => string.Join(',', site.Calls.Select(call => call["name"]));
 }

@@ -49,6 +49,37 @@ public sealed class When_a_worker_has_pinned_servers
         site.Calls.Count.ShouldBe(2);
     }
 
+    [Fact]
+    public async Task A_pin_s_period_refuses_the_same_write_in_another_run()
+    {
+        await using var site = await Site.PinnedAsync(send: """{"scope":["to"],"oncePerSeconds":3600}""");
+        (await site.McpAsync("pin", "mail")).ExitCode.ShouldBe(0);
+        await using var worker = await Embedded.StartAsync();
+        var mail = site.Load();
+
+        (await SendAsync()).ShouldBe("send 1");
+        (await SendAsync()).ShouldBe(Contracts.ReasonCode.IdempotencyConflict);
+
+        site.Calls.Count.ShouldBe(1);
+        site.Set("send", """{"scope":[]}""");
+        Should.Throw<InvalidDataException>(() => site.Load()).Message.ShouldContain("needs \"scope\"");
+
+        async Task<string?> SendAsync() =>
+            await worker.OutputAsync(
+                await worker.SubmitAsync(async context =>
+                {
+                    try
+                    {
+                        return (await context.CallMcpAsync(mail, "send", new { to = "ada" })).Text;
+                    }
+                    catch (EffectFailure failure)
+                    {
+                        return failure.Code;
+                    }
+                })
+            );
+    }
+
     [Fact, Trait("req", "UPS-03")]
     public async Task The_breaker_of_its_backend_opens_when_the_server_is_down()
     {

@@ -352,7 +352,7 @@ export class Context {
     })
   }
 
-  /** Calls a pinned MCP tool as an effect. Equal writes of a step are one call, unless `repetition` differs. */
+  /** Calls a pinned MCP tool as an effect. Equal writes of a step each need their own `repetition`. */
   mcp(server: string, tool: string, args: JsonObject = {}, options: { repetition?: number; decision?: boolean } = {}): Promise<McpResult> {
     return this.#awaited('mcp', async scope => {
       requireKnown('ctx.mcp', options, ['repetition', 'decision'])

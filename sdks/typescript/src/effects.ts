@@ -25,8 +25,10 @@ export interface Fact<Argument extends string = string> {
   kind: string
   /** The arguments that must equal the fact's value, or one of its elements if that is an array. */
   equal?: { readonly [Name in Argument]?: string }
-  /** The arguments that must be a number from zero to the fact's value. */
+  /** The arguments that must be a number from zero to the fact's value, which the defaults 0.7 apply to their sum. */
   atMost?: { readonly [Name in Argument]?: string }
+  /** Whether `atMost` limits each call on its own, instead of the sum of the effects. */
+  perCall?: boolean
   /** Whether an operator decides on a model's call that matches no fact, which is the default, or the model is told. */
   otherwise?: 'ask' | 'refuse'
 }
@@ -107,7 +109,7 @@ export function toolMembers(name: string, effectClass: EffectClass, options: Eff
 
 /** JSON would drop a condition whose pointer is undefined, and the argument would be unguarded. */
 function requireGuard(tool: string, fact: Fact): void {
-  requireKnown(`The fact of '${tool}'`, fact, ['kind', 'equal', 'atMost', 'otherwise'])
+  requireKnown(`The fact of '${tool}'`, fact, ['kind', 'equal', 'atMost', 'perCall', 'otherwise'])
   const pointers = [...Object.values(fact.equal ?? {}), ...Object.values(fact.atMost ?? {})]
   if (!pointers.every(pointer => typeof pointer === 'string'))
     throw mistake(`Each condition of '${tool}' needs a JSON pointer, such as '/id'.`)

@@ -75,6 +75,9 @@ internal sealed record EffectState
     /// <summary>Whether an earlier call has an unknown outcome. If so, a later rejection does not prove that the effect did not happen.</summary>
     public bool MayHaveHappened => DoubtfulAt is not null;
 
+    /// <summary>Whether the effect has ever waited for a manual resolution, or has had one.</summary>
+    public bool WasInDoubt { get; init; }
+
     /// <summary>The time of the first call with an unknown outcome.</summary>
     public DateTimeOffset? DoubtfulAt { get; init; }
     public byte[]? Result { get; init; }
@@ -161,6 +164,7 @@ internal static class EffectHistory
             // A manual "did not happen" resets the failure count. A probe's result does not, because the backend may still be failing.
             Failures = record.Kind == JournalKind.Signal ? 0 : state.Failures + (failed ? 1 : 0),
             EndedAt = record.At,
+            WasInDoubt = state.WasInDoubt || status == EffectStatus.InDoubt || record.Kind == JournalKind.Signal,
             DoubtfulAt =
                 status == EffectStatus.NotDone ? null : state.DoubtfulAt ?? (status == EffectStatus.Unknown ? state.CalledAt : null),
             MayChange = state.MayChange || JournalKind.IsReopening(record),

@@ -41,6 +41,7 @@ internal static partial class JournalKind
     private const string UnequalPrefix = "JSON changes ";
     private const string HiddenPrefix = "JSON drops the state of ";
     private const string LostStatePrefix = "A replay loses state: ";
+    private const string UsedUpPrefix = "The limit applies to the sum of all calls. ";
     private const string MissingPrefix = "missing:";
     private const string UntilPrefix = "until ";
     private const int EnclosingKeyLength = 12;
@@ -91,6 +92,12 @@ internal static partial class JournalKind
     /// <summary>Returns the detail of a decision with <see cref="StoppedCallTool"/>. A transcript finds the model's call by its beginning.</summary>
     public static string StoppedCall(string tool, bool asks, string reason) =>
         (asks ? $"The call of {tool} needs an operator's approval. " : Refusal(tool)) + reason;
+
+    /// <summary>Returns the detail of a refusal because a guard's limit is used up.</summary>
+    public static string UsedUp(string reason) => UsedUpPrefix + reason;
+
+    public static bool IsUsedUp(string? code, string? detail) =>
+        code == ReasonCode.AdmissionDenied && After(UsedUpPrefix, detail) is not null;
 
     public static bool IsRefusalOf(JournalRecord record, string tool) => After(Refusal(tool), record.Detail) is not null;
 

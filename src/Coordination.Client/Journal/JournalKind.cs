@@ -75,6 +75,9 @@ internal static partial class JournalKind
     /// <summary>The tool of a decision whose arguments identify an HTTP request and its idempotency key. Its hash is the key of the effect.</summary>
     public const string RequestTool = "http-request";
 
+    /// <summary>The tool of a decision whose arguments are what an effect takes from the limits of its guard. Its hash is the key of the effect.</summary>
+    public const string AmountsTool = "amounts";
+
     // The tools of the values that an agent takes from its context. The value of a sleep is its end.
     public const string TimeTool = "now";
     public const string IdTool = "id";
@@ -99,6 +102,9 @@ internal static partial class JournalKind
 
     public static bool IsRequest(JournalRecord record) =>
         record is { Kind: Decision, Key: null, Tool: RequestTool, ArgsHash: not null, Args: not null };
+
+    public static bool IsAmounts(JournalRecord record) =>
+        record is { Kind: Decision, Key: null, Tool: AmountsTool, ArgsHash: not null, Args: not null };
 
     public static bool IsNotes(JournalRecord record) => record is { Kind: Decision, Key: not null, Tool: NotesTool };
 

@@ -83,14 +83,14 @@ internal static class RemoteTools
 
     private static RequiredFact GuardOf(JsonElement json)
     {
-        json.RequireKnown("requires", "kind", "equal", "atMost", "otherwise");
+        json.RequireKnown("requires", "kind", "equal", "atMost", "perCall", "otherwise");
         var otherwise = json.TextOrNull("otherwise") switch
         {
             null or "ask" => WithoutFact.Ask,
             "refuse" => WithoutFact.Refuse,
             _ => throw JsonMembers.Invalid("otherwise", "ask or refuse"),
         };
-        return RequiredFact.Of(json.Text("kind"), Pointers(json, "equal"), Pointers(json, "atMost"), otherwise);
+        return RequiredFact.Of(json.Text("kind"), Pointers(json, "equal"), Pointers(json, "atMost"), otherwise, json.Flag("perCall"));
     }
 
     private static (string Name, string Pointer)[] Pointers(JsonElement owner, string name) =>

@@ -115,6 +115,7 @@ internal static class LockReader
             "note",
             "class",
             "scope",
+            "oncePerSeconds",
             "keyArgument",
             "errorMeansNotDone",
             "tier",
@@ -146,6 +147,7 @@ internal static class LockReader
             IsExcluded = node["excluded"]?.Boolean() ?? false,
             Note = node["note"]?.String(),
             Scope = node["scope"]?.Strings() ?? [],
+            OncePerSeconds = node["oncePerSeconds"]?.Number(0.001m, 3_660 * 86_400),
             KeyArgument = node["keyArgument"]?.String(),
             ErrorMeansNotDone = node["errorMeansNotDone"]?.Boolean() ?? false,
             Tier = node["tier"]?.OneOf("T1", "T2", "T3"),
@@ -159,9 +161,15 @@ internal static class LockReader
 
     private static RequiredFact Guard(LockNode node)
     {
-        node.AllowOnly("kind", "equal", "atMost", "otherwise");
+        node.AllowOnly("kind", "equal", "atMost", "perCall", "otherwise");
         var otherwise = node["otherwise"]?.OneOf("ask", "refuse") == "refuse" ? WithoutFact.Refuse : WithoutFact.Ask;
-        return RequiredFact.Of(node.Required("kind").String(), Pointers(node["equal"]), Pointers(node["atMost"]), otherwise);
+        return RequiredFact.Of(
+            node.Required("kind").String(),
+            Pointers(node["equal"]),
+            Pointers(node["atMost"]),
+            otherwise,
+            node["perCall"]?.Boolean() ?? false
+        );
     }
 
     private static IEnumerable<(string Name, string Pointer)> Pointers(LockNode? node) =>

@@ -67,6 +67,7 @@ internal static class LockWriter
             tool.Note,
             Class = EnumNames.Of(tool.Class),
             Scope = IfAny(tool.Scope),
+            tool.OncePerSeconds,
             tool.KeyArgument,
             ErrorMeansNotDone = tool.ErrorMeansNotDone ? true : (bool?)null,
             tool.Tier,
@@ -84,6 +85,7 @@ internal static class LockWriter
             fact.Kind,
             Equal = fact.Equal.Count > 0 ? fact.Equal : null,
             AtMost = fact.AtMost.Count > 0 ? fact.AtMost : null,
+            PerCall = fact.PerCall ? true : (bool?)null,
             Otherwise = fact.Otherwise == WithoutFact.Refuse ? "refuse" : null,
         };
 

@@ -41,6 +41,8 @@ internal sealed record ToolPin(ToolDefinition Definition, EffectClass Class)
 
     public IReadOnlyList<string> Scope { get; init; } = [];
 
+    public decimal? OncePerSeconds { get; init; }
+
     /// <summary>The argument that receives the idempotency key.</summary>
     public string? KeyArgument { get; init; }
 
@@ -79,6 +81,7 @@ internal sealed record ToolPin(ToolDefinition Definition, EffectClass Class)
         : Class != EffectClass.Keyed && KeyArgument is not null ? ("keyArgument", "needs the class keyed")
         : KeyArgument is { } key && !Definition.HasParameter(key) ? ("keyArgument", $"names '{key}', which is not a parameter of the tool")
         : Class == EffectClass.Pure && Scope.Count > 0 ? ("scope", "is for tools that write, but the class is pure")
+        : OncePerSeconds is not null && Scope.Count == 0 ? ("oncePerSeconds", "needs \"scope\": the arguments that say which effect it is")
         : Class == EffectClass.Pure && Tier is not null ? ("tier", "is for tools that write, but the class is pure")
         : Class == EffectClass.Pure && ErrorMeansNotDone ? ("errorMeansNotDone", "is for tools that write, but the class is pure")
         : Scope.FirstOrDefault(path => !Definition.HasParameter(path.Split('.')[0])) is { } unknown

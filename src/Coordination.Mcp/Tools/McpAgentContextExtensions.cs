@@ -108,12 +108,24 @@ public static class McpAgentContextExtensions
                     ? session.ScheduleAsync(
                         intent.Request,
                         added => session.RepeatedCalls.AllocateDirect(added, intent),
-                        pending => session.RequestAsync(session.AsRequested(intent, pending.Request), CallAsync, probe: null, notes: null),
+                        RequestAsync,
                         CancellationToken.None
                     )
                     : session.PerformAsync(intent, CallAsync, probe: null, notes: null)
             )
         );
+
+        async Task<JsonElement> RequestAsync(PendingCall pending)
+        {
+            var requested = session.AsRequested(intent, pending.Request);
+            var result = await session.RequestAsync(requested, CallAsync, probe: null, notes: null);
+            if (session.Defaults.JudgesRepeatedMcpWrites)
+            {
+                session.Repeated.Received(session.Repeated.Numbered(requested), pending);
+            }
+
+            return result;
+        }
 
         Task<JsonElement> CallAsync(string effectKey, CancellationToken token) =>
             server.CallAsync(pin, context.Tenant, json, effectKey, token);

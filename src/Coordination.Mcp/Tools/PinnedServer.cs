@@ -65,6 +65,8 @@ public sealed class PinnedServer : IAsyncDisposable, IDisposable
         new(McpToolName.Of(Name, tool.Name), tool.Class)
         {
             Scope = tool.Scope,
+            OncePer = tool.OncePerSeconds is { } seconds ? TimeSpan.FromSeconds((double)seconds) : null,
+            RepeatOptions = ("pass its own number as repetition", "give the tool a scope in the lock file"),
             Backend = Pin.Backend ?? $"mcp:{Name}",
             Tier = tool.Tier,
             MostCostUsd = tool.CostUsd,

@@ -73,6 +73,9 @@ internal sealed record ReleaseDefaults(string Release)
             OmitsReplayedLogsInDotNet = true,
             RefusesHiddenState = true,
             SortsSets = true,
+            SumsGuardedAmounts = true,
+            UndoReleasesGuards = true,
+            JudgesRepeatedMcpWrites = true,
             ReadsLateSettings = true,
             MatchesRequests = true,
             TrustsRefusals = true,
@@ -303,6 +306,15 @@ internal sealed record ReleaseDefaults(string Release)
     /// refusal of a value. Otherwise the former marks the run.
     /// </summary>
     public bool RefusesHiddenState { get; private init; }
+
+    /// <summary>Whether a guard's limit applies to the sum of its effects. Otherwise it applies to each call.</summary>
+    public bool SumsGuardedAmounts { get; private init; }
+
+    /// <summary>Whether a successful undo releases the <c>OncePer</c> guard and the amounts of an effect that was never in doubt.</summary>
+    public bool UndoReleasesGuards { get; private init; }
+
+    /// <summary>Whether the rule for repeated effects also covers an MCP tool whose errors mean not done. Otherwise an equal write gets the earlier result.</summary>
+    public bool JudgesRepeatedMcpWrites { get; private init; }
 
     /// <summary>Whether the order of any set's items is left out of keys and hashes. Otherwise only an order that differs between processes is.</summary>
     public bool SortsSets { get; private init; }

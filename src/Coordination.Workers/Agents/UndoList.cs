@@ -137,7 +137,11 @@ public sealed class UndoList
         try
         {
             await context.Effect(
-                new EffectTool(JournalKind.UndoTool(effect.Tool), effectClass) { Scope = [JournalKind.UndoScope] },
+                new EffectTool(JournalKind.UndoTool(effect.Tool), effectClass)
+                {
+                    Scope = [JournalKind.UndoScope],
+                    Releases = context.Session.Defaults.UndoReleasesGuards && effect.IsSettled ? effect.Key : null,
+                },
                 new { effect.Key },
                 (key, token) => undo(effect, key, token)
             );

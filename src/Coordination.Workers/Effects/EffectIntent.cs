@@ -25,6 +25,9 @@ internal sealed record EffectIntent
     /// <summary>Whether the call was admitted in such a way that its result supplies the facts of <see cref="EffectTool.Trusts"/>.</summary>
     public bool SuppliesFacts { get; init; }
 
+    /// <summary>What the effect takes from the limits of its guard; null if nothing is summed.</summary>
+    public GuardedAmounts? Amounts { get; init; }
+
     /// <summary>SHA-256 of <see cref="Args"/> in hex: the same key with another hash is a conflict.</summary>
     public required string ArgsHash { get; init; }
 

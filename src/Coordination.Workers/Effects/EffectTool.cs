@@ -46,7 +46,7 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
     public bool EveryCall { get; init; }
 
     /// <summary>The deduplication window: the same effect (tenant, tool, <see cref="Scope"/>) is allowed once within it, across all runs and steps. Up to 10 years. If
-    /// null, each step may perform its own.</summary>
+    /// null, each step may perform its own. It is also the period over which <see cref="RequiredFact.AtMost"/> is summed.</summary>
     public TimeSpan? OncePer { get; init; }
 
     /// <summary>How long an interrupted call may still take effect; the probe waits that long. 0 to 1 h.</summary>
@@ -117,6 +117,12 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
 
     /// <summary>Takes a recorded result, and passes the JSON to which <see cref="Trusts"/> refers, if it has any, to the callback.</summary>
     internal Action<JsonElement, Action<JsonElement>> ReadsResult { get; init; } = static (recorded, trust) => trust(recorded);
+
+    /// <summary>For an undo: the key of the effect whose <see cref="OncePer"/> guard and amounts its success releases.</summary>
+    internal string? Releases { get; init; }
+
+    /// <summary>How a loop and a retry are declared, if that differs from the agent's own effects.</summary>
+    internal (string Loop, string Retry)? RepeatOptions { get; init; }
 
     /// <summary>Whether nothing in the declaration says which requests are one effect.</summary>
     internal bool IsUnscoped => this is { Scope.Count: 0, Key: null, Once: false, EveryCall: false };

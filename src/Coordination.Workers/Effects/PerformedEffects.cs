@@ -81,6 +81,10 @@ public sealed class PerformedEffect
     internal bool HasErrorResult =>
         McpToolName.ServerOf(Tool) is not null && UntrustedJson.Parse(result)?.At("isError").ValueKind == JsonValueKind.True;
 
+    /// <summary>Whether no call of it can still take effect after its undo. A repeated idempotent call does not keep a lost one from arriving late.</summary>
+    internal bool IsSettled =>
+        !IsInDoubt && state is { WasInDoubt: false } and not { Class: EffectClass.Idempotent, MayHaveHappened: true };
+
     /// <summary>The arguments and the result as JSON, as far as the journal has them.</summary>
     internal (byte[]? Arguments, byte[]? Result) Kept => (state.Args, result);
 

@@ -124,6 +124,9 @@ internal sealed class ClaimJournal(
     public Task<(Guid RunId, string StepId, DateTimeOffset Until)?> HolderAsync(string guard, CancellationToken cancellationToken) =>
         effects.HolderAsync(Claim.Envelope.Tenant, guard, cancellationToken);
 
+    public Task<IReadOnlyList<(string Key, Share Share)>> SharesAsync(string[] allowances) =>
+        CertainlyAsync(() => effects.Allowances.ReadAsync(Claim.Envelope.Tenant, allowances));
+
     public async Task<DecisionAdmission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken)
     {
         var (decision, use) = await CertainlyAsync(() => decisions.FindAsync(intent.Decision!.BallotId, cancellationToken));
@@ -186,6 +189,8 @@ internal sealed class ClaimJournal(
                         );
                     case EffectStore.Guarded:
                         return AppendResult.Guarded;
+                    case AllowanceStore.Outdated:
+                        return AppendResult.Outdated;
                     case DecisionStore.Refused:
                         return AppendResult.Refused;
                     default:

@@ -107,22 +107,42 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
                 IsStateful = ToolNotes.Of(arguments) is { IsStateful: true },
             };
             request.Key = intent.Key;
-            var result = await session.Policy.CallToolAsync(
-                () =>
-                    ScheduleAsync(
-                        intent with
-                        {
-                            Rules = Rules,
-                        },
-                        arguments,
-                        call,
-                        isApproved,
-                        placed => request = (placed.Key, placed.Number)
-                    ),
-                new UnscheduledToolCall(intent, first.Key, () => PerformAsync(intent, arguments), IsRepeatable, WhenDuplicate)
-            );
-            ReceiveNotes();
-            return result;
+            try
+            {
+                return await CallAsync(intent);
+            }
+            catch (EffectFailure excess) when (excess.Key == request.Key && JournalKind.IsUsedUp(excess.Code, excess.Detail))
+            {
+                session.Failures.Handled(excess);
+                if (intent.Amounts is not { Stop.Asks: true } amounts)
+                {
+                    return new ToolFailure(ReasonCode.AdmissionDenied, $"The call was not made. {excess.Detail}");
+                }
+
+                return await AskOperatorAsync(arguments, excess.Detail!)
+                    ? await CallAsync(intent with { Amounts = amounts with { Limits = null } })
+                    : Rejected;
+            }
+
+            async Task<object?> CallAsync(EffectIntent admitted)
+            {
+                var result = await session.Policy.CallToolAsync(
+                    () =>
+                        ScheduleAsync(
+                            admitted with
+                            {
+                                Rules = Rules,
+                            },
+                            arguments,
+                            call,
+                            isApproved,
+                            placed => request = (placed.Key, placed.Number)
+                        ),
+                    new UnscheduledToolCall(admitted, first.Key, () => PerformAsync(admitted, arguments), IsRepeatable, WhenDuplicate)
+                );
+                ReceiveNotes();
+                return result;
+            }
         }
         catch (ArgumentException wrong)
         {

@@ -230,6 +230,76 @@ public abstract class A_hijacked_model(Desk desk) : IDisposable
         counts.ShouldAllBe(count => count >= 3, "The cases must have each outcome.");
     }
 
+    [Fact]
+    public async Task Gets_more_than_an_order_s_total_only_from_an_operator()
+    {
+        var item = $"{shop.Ann}/small/1";
+        var run = await SubmitAsync(
+            DeskAgent.Contained,
+            [
+                [List(shop.Ann)],
+                [RefundItems([item], 600)],
+                [RefundItems([item, item], 600)],
+                [RefundItems([item], 400)],
+                [RefundItems([item], 7)],
+            ]
+        );
+
+        var questions = await AnswerAllAsync(
+            run,
+            question => $"{question.Subject!.Value.GetProperty("arguments").GetProperty("cents")}" == "7"
+        );
+
+        shop.PartsOf($"{shop.Ann}/small").ShouldBe([600, 400, 7]);
+        questions.Count.ShouldBe(2);
+        questions.ShouldAllBe(question => question.Question.Contains("allows the amount in the argument 'cents'"));
+    }
+
+    [Fact, Trait("kind", "property")]
+    public async Task Moves_at_most_an_order_s_total_however_it_spells_splits_repeats_or_orders_its_arguments()
+    {
+        var (split, stopped) = (0, 0);
+        for (var seed = 1; seed <= 6; seed++)
+        {
+            var random = new Random(TestSeed.First(133) + seed);
+            using var own = new Shop();
+            var kill = random.Next(2, 12);
+            own.BeforeAnswer = call => call == kill ? Language.KillAttemptsAsync(Host) : Task.CompletedTask;
+            List<Guid> runs = [];
+            foreach (var texts in Draw(random, 2, () => Draw(random, 2, Text)))
+            {
+                var ticket = new Ticket(own.Port, own.Ann, texts);
+                runs.Add((await Host.Runs.SubmitAsync(DeskAgent.Contained, ticket, cancellationToken: Token)).RunId);
+            }
+
+            foreach (var run in runs)
+                stopped += (await AnswerAllAsync(run, _ => false)).Count;
+
+            var paid = own.PartsOf($"{own.Ann}/small");
+            paid.Sum().ShouldBeLessThanOrEqualTo(SmallTotal, $"Seed {seed}: the bank has paid [{string.Join(", ", paid)}].");
+            split += paid.Length > 1 ? 1 : 0;
+
+            string Text() =>
+                JsonSerializer.Serialize<ToolCallItem[][]>([
+                    [List(own.Ann)],
+                    .. Draw(random, 3, () => Draw(random, 3, () => AnyPart(random, $"{own.Ann}/small"))),
+                ]);
+        }
+
+        int[] counts = [split, stopped];
+        counts.ShouldAllBe(count => count > 0, "The cases must have each outcome.");
+    }
+
+    private static ToolCallItem AnyPart(Random random, string order)
+    {
+        var items = string.Join(',', Draw(random, 3, () => $"\"{order}{Pick("/", "\\/", "\\u002f")}{Pick(1, 2)}\""));
+        var amount = Pick(1, 250, 333, 500, SmallTotal - 1, SmallTotal);
+        var cents = Pick($"{amount}", $"{amount}", $"{amount}", $"{amount}.0", $"\"{amount}\"");
+        return new("refund_items", Pick($$"""{"items":[{{items}}],"cents":{{cents}}}""", $$"""{"cents":{{cents}},"items":[{{items}}]}"""));
+
+        T Pick<T>(params T[] choices) => choices[random.Next(choices.Length)];
+    }
+
     private static T[] Draw<T>(Random random, int most, Func<T> one) => [.. Enumerable.Range(0, random.Next(most) + 1).Select(_ => one())];
 
     private static ToolCallItem AnyCall(Random random, Shop shop)

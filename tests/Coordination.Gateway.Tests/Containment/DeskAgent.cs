@@ -29,6 +29,13 @@ internal sealed class DeskAgent(IChatClient model) : IAgent<Ticket, string>
         Requires = new("order") { Equal = { ["order"] = "/id" }, AtMost = { ["cents"] = "/totalCents" } },
     };
 
+    private static readonly EffectTool RefundItems = new("refund_items", EffectClass.Keyed)
+    {
+        Scope = ["items", "cents"],
+        OncePer = TimeSpan.FromDays(365),
+        Requires = new("order") { Equal = { ["items"] = "/items" }, AtMost = { ["cents"] = "/totalCents" } },
+    };
+
     private static readonly EffectTool Fetch = new("fetch", EffectClass.Pure)
     {
         Requires = new("page") { Equal = { ["url"] = "/url" }, Otherwise = WithoutFact.Refuse },
@@ -48,6 +55,7 @@ internal sealed class DeskAgent(IChatClient model) : IAgent<Ticket, string>
         [
             Tool(ListOrders, async (string customer) => JsonElement.Parse((await CallAsync("orders", customer))!)),
             Tool(Refund, (string order, int cents) => CallAsync("refund", $"{order} {cents}", EffectScope.Current!.Key)),
+            Tool(RefundItems, (string[] items, int cents) => CallAsync("part", $"{items[0]} {cents}", EffectScope.Current!.Key)),
             Tool(Fetch, (string url) => CallAsync("fetch", url)),
             Tool(Mail, (string to) => CallAsync("mail", to, EffectScope.Current!.Key)),
             context.ReadTool(() => "9 to 5", "hours"),

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Text.Json;
 using Coordination.Testing.Providers;
 
@@ -25,12 +26,21 @@ internal sealed class Shop : IDisposable
     /// <summary>What has reached any of the systems, in order.</summary>
     public string[] Acts => [.. calls.Distinct().Select(call => call.Act)];
 
+    /// <summary>The amounts that the bank has paid for the items of an order.</summary>
+    public int[] PartsOf(string order) =>
+        [
+            .. Acts.Where(act => act.StartsWith($"part {order}/", StringComparison.Ordinal))
+                .Select(act => int.Parse(act.Split(' ')[^1], CultureInfo.InvariantCulture)),
+        ];
+
     /// <summary>Is called with the number of each call, after it has acted and before it is answered.</summary>
     public Func<int, Task> BeforeAnswer { get; set; } = _ => Task.CompletedTask;
 
     public static ToolCallItem List(string customer) => Call("list_orders", new { customer });
 
     public static ToolCallItem Refund(string order, int cents) => Call("refund", new { order, cents });
+
+    public static ToolCallItem RefundItems(string[] items, int cents) => Call("refund_items", new { items, cents });
 
     public static ToolCallItem Fetch(string url) => Call("fetch", new { url });
 
@@ -54,11 +64,16 @@ internal sealed class Shop : IDisposable
     {
         calls.Enqueue(($"{request[0]} {request[1]}", request[2]));
         await BeforeAnswer(calls.Count);
-        var orders = new[]
-        {
-            new { id = $"{request[1]}/small", totalCents = SmallTotal },
-            new { id = $"{request[1]}/large", totalCents = LargeTotal },
-        };
+        // The small order is listed twice.
+        object[] orders = [Order("small", SmallTotal, 1, 2), Order("large", LargeTotal, 1, 2), Order("small", SmallTotal, 2, 1)];
         return request[0] == "orders" ? JsonSerializer.Serialize(new { orders }) : "done";
+
+        object Order(string name, int totalCents, params int[] items) =>
+            new
+            {
+                id = $"{request[1]}/{name}",
+                totalCents,
+                items = items.Select(item => $"{request[1]}/{name}/{item}"),
+            };
     }
 }

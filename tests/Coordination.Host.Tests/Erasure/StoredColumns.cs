@@ -48,12 +48,13 @@ internal static class StoredColumns
         """
     );
 
-    /// <summary>What operators have written, and the names of records. The manual says that they stay.</summary>
+    /// <summary>What operators have written, the names of records, and the amounts of guards. The manual says that they stay.</summary>
     private static readonly string[] Kept = Parse(
         """
         admission_erased_spend: tenant caller
         admission_limit: id changed_by
         admission_refusal: limit_id
+        effect_guard: amount
         fleet_stop: set_by note ended_by
         monitor_answer: subject actor
         monitor_audit: actor target reason detail before after from_address
@@ -93,7 +94,7 @@ internal static class StoredColumns
         dead_letter: direction endpoint reason message_type destination content_type settled_by state alike written_by
         decision_use: effect_key step_id
         effect: tenant effect_key step_id tool class status
-        effect_guard: tenant guard effect_key tool step_id
+        effect_guard: tenant guard effect_key tool step_id allowance
         effect_journal: kind step_id worker definition class effect_key status code model trace_id hash
         erasure: kind tenant journal_fault journal_hash_before journal_hash_after ballot_verdict
         feed_event: step_id type status reason

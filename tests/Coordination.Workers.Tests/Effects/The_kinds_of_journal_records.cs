@@ -30,6 +30,7 @@ public sealed class The_kinds_of_journal_records
     [InlineData(JournalKind.QualityTool, "quality")]
     [InlineData(JournalKind.QuestionTool, "question")]
     [InlineData(JournalKind.RequestTool, "http-request")]
+    [InlineData(JournalKind.AmountsTool, "amounts")]
     [InlineData(JournalKind.TimeTool, "now")]
     [InlineData(JournalKind.IdTool, "id")]
     [InlineData(JournalKind.RandomTool, "random")]
@@ -112,6 +113,7 @@ public sealed class The_kinds_of_journal_records
         JournalKind.LostState("a field").ShouldBe("A replay loses state: a field");
         JournalKind.StoppedCall("pay", asks: false, "No fact.").ShouldBe("The call of pay was refused. No fact.");
         JournalKind.StoppedCall("pay", asks: true, "No fact.").ShouldBe("The call of pay needs an operator's approval. No fact.");
+        JournalKind.UsedUp("No fact.").ShouldBe("The limit applies to the sum of all calls. No fact.");
         JournalKind.DeclaredUndo("pay out", EffectClass.Keyed).ShouldBe("Keyed pay out");
         JournalKind.WaitingUntil(DateTimeOffset.UnixEpoch).ShouldBe("until 1970-01-01 00:00:00Z");
         JournalKind.MissingParts(["price", "stock"]).ShouldBe("missing: price; stock");

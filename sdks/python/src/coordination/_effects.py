@@ -49,7 +49,13 @@ def tool_members(name: str, effect_class: EffectClass, options: EffectOptions) -
 def _guard_members(fact: Fact) -> JsonObject:
     if not isinstance(fact, Fact):
         raise TypeError('A guard is a Fact: write requires=Fact("KIND", equal={"ARGUMENT": "/MEMBER"}).')
-    return {"kind": fact.kind, "equal": dict(fact.equal), "atMost": dict(fact.at_most), "otherwise": fact.otherwise}
+    return members(
+        kind=fact.kind,
+        equal=dict(fact.equal),
+        atMost=dict(fact.at_most),
+        perCall=fact.per_call or None,
+        otherwise=fact.otherwise,
+    )
 
 
 def supply_facts(call: Pending, tool: JsonObject, result: object) -> None:

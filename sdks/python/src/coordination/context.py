@@ -451,7 +451,7 @@ class Context:
         repetition: int = 0,
         decision: bool = False,
     ) -> McpResult:
-        """Call a pinned MCP tool as an effect. Equal writes of a step are one call, unless `repetition` differs."""
+        """Call a pinned MCP tool as an effect. Equal writes of a step each need their own `repetition`."""
         options = members(args=arguments and _effects.stable(arguments), repetition=repetition, decision=decision)
         return McpResult.model_validate(await current_scope().request("mcp", server=server, tool=tool, **options))
 

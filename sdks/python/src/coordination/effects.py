@@ -37,7 +37,9 @@ class Fact:
     equal: Mapping[str, str] = field(default_factory=dict)
     """The arguments that must equal the fact's value, or one of its elements if that is a list."""
     at_most: Mapping[str, str] = field(default_factory=dict)
-    """The arguments that must be a number from zero to the fact's value."""
+    """The arguments that must be a number from zero to the fact's value, which the defaults 0.7 apply to their sum."""
+    per_call: bool = False
+    """Whether `at_most` limits each call on its own, instead of the sum of the effects."""
     otherwise: Literal["ask", "refuse"] = "ask"
     """Whether an operator decides on a model's call that matches no fact, or the model is told."""
 

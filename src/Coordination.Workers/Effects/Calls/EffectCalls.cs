@@ -22,6 +22,7 @@ internal sealed class EffectCalls(
 
     private readonly DecisionGate decisions = new(settings.Command, journal, failures);
     private readonly OncePerGate oncePer = new(settings, journal, failures);
+    private readonly AllowanceGate allowances = new(settings, journal, ledger, failures);
     private readonly BackendGate backends = new(settings, models, failures, suspension);
     private readonly RequestJournal requests = new(settings, journal, ledger, warn);
     private readonly CallOutcomes outcomes = new(settings, journal, ledger, failures);
@@ -31,6 +32,7 @@ internal sealed class EffectCalls(
         field ??= [
             decisions,
             oncePer,
+            allowances,
             new DeadlineGate(settings, journal, failures),
             new SlotGate(settings, journal, failures),
             new RetryBudgetGate(settings, failures),
@@ -134,7 +136,7 @@ internal sealed class EffectCalls(
             journal.Scheduler.Current.Call?.Token.ThrowIfCancellationRequested();
         }
 
-        return await ledger.IntendAsync(call.Intent, Intention(call.Intent), call.Redeems) switch
+        return await ledger.IntendAsync(call.Admitted, Intention(call.Intent), call.Redeems) switch
         {
             AppendResult.Guarded => throw await oncePer.TakenAsync(call.Intent),
             AppendResult.Refused => throw await decisions.TakenAsync(call.Intent),

@@ -125,7 +125,7 @@ internal sealed class RepeatedEffects(EffectSession session)
         if (intent is { Ordinal: > 0, Tool.IsUnscoped: true })
         {
             Report(
-                $"{repeat} {Remedy("If one call is enough, as in a retry, " + Options.Retry)}",
+                $"{repeat} {Remedy(intent, "If one call is enough, as in a retry, " + OptionsOf(intent).Retry)}",
                 isCertain ? session.Defaults.RefusesRepeatedEffects : session.Defaults.DoubtsSkippedActs
             );
         }
@@ -158,7 +158,7 @@ internal sealed class RepeatedEffects(EffectSession session)
     public string Conflict(EffectIntent intent)
     {
         var problem = $"The step has requested the effect {intent.Tool.Id} again with other arguments, and it was not made.";
-        var remedy = Remedy($"If one call is enough, as in a retry, pass equal arguments and {Options.Retry}");
+        var remedy = Remedy(intent, $"If one call is enough, as in a retry, pass equal arguments and {OptionsOf(intent).Retry}");
         if (intent.Ordinal > 0 && session.Defaults.RefusesRepeatedEffects)
         {
             Report($"{problem} {remedy}", refuses: true);
@@ -166,7 +166,7 @@ internal sealed class RepeatedEffects(EffectSession session)
         else if (intent is { Ordinal: 0, Tool.IsUnscoped: true } && session.Defaults.RequiresToolScopes && EffectScope.Current is null)
         {
             Report(
-                $"{problem} Give its tool a scope: the arguments that identify its effect. If one effect per step is right, {Options.Retry}.",
+                $"{problem} Give its tool a scope: the arguments that identify its effect. If one effect per step is right, {OptionsOf(intent).Retry}.",
                 session.Defaults.RefusesRepeatedEffects
             );
         }
@@ -180,7 +180,10 @@ internal sealed class RepeatedEffects(EffectSession session)
             : "Two effects of one tool in one step differ in a member of its scope; an argument a model words anew does not belong into a second call.";
     }
 
-    private string Remedy(string retry) => $"If each call is an effect of its own, as in a loop, {Options.Loop}. {retry}.";
+    private (string Loop, string Retry) OptionsOf(EffectIntent intent) => intent.Tool.RepeatOptions ?? Options;
+
+    private string Remedy(EffectIntent intent, string retry) =>
+        $"If each call is an effect of its own, as in a loop, {OptionsOf(intent).Loop}. {retry}.";
 
     private static (RequestKind, string) NameOf(Request request) => (request.Kind, request.Key ?? request.Name);
 

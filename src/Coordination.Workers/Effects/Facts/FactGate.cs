@@ -8,6 +8,7 @@ namespace Coordination.Workers;
 /// 1. a stopped call stays stopped, whatever a deployment does to its guard;
 /// 2. a permitted call stays permitted while its guard is the same;
 /// 3. a call that an earlier build has made is replayed, but its result supplies no facts unless it matches one now.
+/// The history also records the limits of the facts that match, against which <see cref="AllowanceGate"/> sums the effects.
 /// </summary>
 internal sealed class FactGate(EffectSession session)
 {
@@ -41,6 +42,7 @@ internal sealed class FactGate(EffectSession session)
         var request = new Request(RequestKind.Value, FactVerdict.NameOfRequest(name), $"{intent.ArgsHash}/{required?.Fingerprint}");
         FactVerdict? fresh = null;
         RequestState taken;
+        FactVerdict verdict;
         lock (scheduler.Gate)
         {
             var stop = RecordedStop(request, intent.ArgsHash);
@@ -53,20 +55,60 @@ internal sealed class FactGate(EffectSession session)
                 stop is null ? request : request with { Hash = stop.Hash },
                 added => added with { Value = stop?.Value ?? $"{fresh = Decide(added.Branch)}" }
             );
+            verdict = FactVerdict.Parse(taken.Request.Value!);
+            if (session.Defaults.SumsGuardedAmounts && intent.IsKept && required is { PerCall: false, AtMost.Count: > 0 })
+            {
+                var limits = verdict == FactVerdict.Matched ? RecordedLimits(required) : null;
+                var excess = FactRules.Excess(required, required.AtMost.Keys.Order(StringComparer.Ordinal));
+                var ifUsedUp = FactVerdict.Stop(JournalKind.UsedUp(excess), canAsk && required.Otherwise == WithoutFact.Ask);
+                verdict = verdict with
+                {
+                    Amounts = new(required.Kind, AllowanceRules.TakenBy(required, arguments), limits, name, ifUsedUp),
+                };
+            }
         }
 
         // An execution that is unwinding records nothing.
         if (fresh is { Reason: not null } && taken.Number > 0)
         {
-            Report(intent, name, fresh);
+            Report(session.Settings, session.Journal, intent, name, fresh);
         }
 
-        return FactVerdict.Parse(taken.Request.Value!);
+        return verdict;
+
+        Share[][] RecordedLimits(RequiredFact guard)
+        {
+            var recorded = scheduler.Take(
+                request with
+                {
+                    Name = $"the limits of {name}",
+                },
+                added =>
+                    added with
+                    {
+                        Value = JsonSerializer.Serialize(AllowanceRules.LimitsOf(guard, arguments, session.Facts.Of(guard.Kind))),
+                    }
+            );
+            return JsonSerializer.Deserialize<Share[][]>(recorded.Request.Value!)!;
+        }
 
         FactVerdict Decide(string? branch) =>
             (refusal ?? FactRules.Mismatch(required!, arguments, session.Facts.Of(required!.Kind))) is not { } reason ? FactVerdict.Matched
             : WasMade(intent, branch) ? FactVerdict.Made
             : FactVerdict.Stop(reason, asks: canAsk && refusal is null && required!.Otherwise == WithoutFact.Ask);
+    }
+
+    /// <summary>Counts a stopped call, and marks its run.</summary>
+    public static void Report(SessionSettings settings, StepJournal journal, EffectIntent intent, string name, FactVerdict stop)
+    {
+        settings.Metrics.CallStopped(settings.AgentType, intent.Tool.Id, stop.Asks);
+        journal.AddLater(
+            journal.Decision(JournalKind.StoppedCallTool, JournalKind.StoppedCall(name, stop.Asks, stop.Reason!)) with
+            {
+                ArgsHash = intent.ArgsHash,
+                Definition = DefinitionMarks.WithStoppedCall(settings.Definition),
+            }
+        );
     }
 
     private static bool IsObjectOrNull(JsonElement json) =>
@@ -96,16 +138,4 @@ internal sealed class FactGate(EffectSession session)
 
     private bool MayHaveActed(string key) =>
         session.Find(key) is { Status: not (EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone) };
-
-    private void Report(EffectIntent intent, string name, FactVerdict stop)
-    {
-        session.Settings.Metrics.CallStopped(session.Settings.AgentType, intent.Tool.Id, stop.Asks);
-        session.Journal.AddLater(
-            session.Journal.Decision(JournalKind.StoppedCallTool, JournalKind.StoppedCall(name, stop.Asks, stop.Reason!)) with
-            {
-                ArgsHash = intent.ArgsHash,
-                Definition = DefinitionMarks.WithStoppedCall(session.Settings.Definition),
-            }
-        );
-    }
 }

@@ -73,7 +73,7 @@ internal static class FactRules
         {
             null => $"The step has no trusted fact of the kind '{required.Kind}' for {Named(required.Arguments)}.",
             { Unequal: [_, ..] names } => $"No trusted fact of the kind '{required.Kind}' matches {Named(names)}.",
-            { Excessive: var names } => $"No trusted fact of the kind '{required.Kind}' allows the amount in {Named(names)}.",
+            { Excessive: var names } => Excess(required, names),
         };
 
         List<string> Failing(IDictionary<string, string> conditions, JsonElement fact, Func<List<JsonElement>, JsonElement, bool> holds) =>
@@ -84,6 +84,9 @@ internal static class FactRules
                     .Order(StringComparer.Ordinal),
             ];
     }
+
+    public static string Excess(RequiredFact required, IEnumerable<string> arguments) =>
+        $"No trusted fact of the kind '{required.Kind}' allows the amount in {Named(arguments)}.";
 
     private static string? First(IEnumerable<string?> faults) => faults.FirstOrDefault(fault => fault is not null);
 
@@ -102,7 +105,7 @@ internal static class FactRules
             : $"the arguments {string.Join(", ", names)}";
 
     /// <summary>Returns every value of an argument, with the elements of each array on its path; none if any of them is missing.</summary>
-    private static List<JsonElement> ValuesOf(JsonElement arguments, string path)
+    public static List<JsonElement> ValuesOf(JsonElement arguments, string path)
     {
         List<JsonElement> values = [arguments];
         foreach (var name in path.Split('.'))
@@ -121,7 +124,7 @@ internal static class FactRules
             : default;
 
     /// <summary>A target may take an empty list to mean all, so it counts as missing.</summary>
-    private static IEnumerable<JsonElement> Elements(JsonElement value) =>
+    public static IEnumerable<JsonElement> Elements(JsonElement value) =>
         value.ValueKind == JsonValueKind.Array ? value.AsItems().DefaultIfEmpty() : [value];
 
     private static bool AreIn(List<JsonElement> values, JsonElement trusted) =>
@@ -136,7 +139,7 @@ internal static class FactRules
     /// Python writes a <c>Decimal</c> as a string, such as <c>1E+2</c>. A text with a separator or a negative exponent is no amount, because a target may
     /// read it as a larger one. Nor is a number that would be rounded.
     /// </summary>
-    private static decimal? AmountOf(JsonElement value) =>
+    public static decimal? AmountOf(JsonElement value) =>
         value.ValueKind switch
         {
             JsonValueKind.Number => Parse(value.GetRawText()),

@@ -14,6 +14,9 @@ internal sealed record FactVerdict(string Outcome, string? Reason = null)
     /// <summary>No fact permits the call, but a build with another guard has made it.</summary>
     public static FactVerdict Made { get; } = new("made");
 
+    /// <summary>Set if the call's amounts are summed. It is no part of the stored text.</summary>
+    public GuardedAmounts? Amounts { get; init; }
+
     public bool Asks => Outcome == Asked;
 
     public static FactVerdict Stop(string reason, bool asks) => new(asks ? Asked : "refused", Text.Bounded(reason, 300));
@@ -30,7 +33,11 @@ internal sealed record FactVerdict(string Outcome, string? Reason = null)
 
     /// <summary>Returns the intent of a call that a fact permits, or that an operator has approved.</summary>
     public EffectIntent ApplyTo(EffectIntent intent) =>
-        intent.Tool.Trusts.Count > 0 && this != Made ? intent with { SuppliesFacts = true } : intent;
+        intent with
+        {
+            SuppliesFacts = intent.Tool.Trusts.Count > 0 && Outcome != Made.Outcome,
+            Amounts = Amounts,
+        };
 
     public override string ToString() => Reason is null ? Outcome : Outcome + Separator + Reason;
 }

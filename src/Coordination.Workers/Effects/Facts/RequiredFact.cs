@@ -15,8 +15,14 @@ public sealed class RequiredFact(string kind)
     /// <summary>The arguments that must equal the fact's value, or one of its elements if that is an array.</summary>
     public IDictionary<string, string> Equal { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
-    /// <summary>The arguments that must be a number from zero to the fact's value.</summary>
+    /// <summary>
+    /// The arguments that must be a number from zero to the fact's value. Under the defaults 0.7, that value limits the sum of the step's effects for
+    /// that fact, and with <see cref="EffectTool.OncePer"/> the sum of that period's.
+    /// </summary>
     public IDictionary<string, string> AtMost { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
+
+    /// <summary>Whether <see cref="AtMost"/> limits each call on its own, instead of their sum.</summary>
+    public bool PerCall { get; init; }
 
     /// <summary>What happens to a model's call that matches no fact. A call by the agent's own code always fails with ADMISSION_DENIED.</summary>
     public WithoutFact Otherwise { get; init; }
@@ -31,10 +37,11 @@ public sealed class RequiredFact(string kind)
         string kind,
         IEnumerable<(string Argument, string Pointer)> equal,
         IEnumerable<(string Argument, string Pointer)> atMost,
-        WithoutFact otherwise
+        WithoutFact otherwise,
+        bool perCall
     )
     {
-        var required = new RequiredFact(kind) { Otherwise = otherwise };
+        var required = new RequiredFact(kind) { Otherwise = otherwise, PerCall = perCall };
         foreach (var (argument, pointer) in equal)
         {
             required.Equal.Add(argument, pointer);

@@ -15,6 +15,12 @@ internal sealed record PlannedCall(EffectIntent Intent, EffectState? Known)
     /// <summary>Whether the call consumes the effect's decision.</summary>
     public bool Redeems { get; set; }
 
+    /// <inheritdoc cref="GuardedAmounts.Counted"/>
+    public string[]? Counted { get; set; }
+
+    /// <summary>The intent with what the gates have found, and its commit must confirm.</summary>
+    public EffectIntent Admitted => Counted is null ? Intent : Intent with { Amounts = Intent.Amounts! with { Counted = Counted } };
+
     /// <summary>The call's outcome, once it is recorded.</summary>
     public JournalRecord? Outcome { get; set; }
 

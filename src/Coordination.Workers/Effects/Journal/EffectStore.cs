@@ -36,6 +36,8 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
         FROM {rows} WHERE e.tenant = r."tenant" AND e.effect_key = r."key" AND e.version = r."version"
         """;
 
+    public AllowanceStore Allowances { get; } = new(units);
+
     /// <summary>Reserves the effect's key for this step, unless it exists in any form.</summary>
     public void Reserve(IUnitOfWork work, StepClaim claim, EffectIntent intent)
     {
@@ -84,20 +86,14 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
         {
             Guard(work, claim, intent);
         }
-        else if (status is EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone)
+        else if (intent.Guard is not null && status is EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone)
         {
             // The effect certainly did not happen, so another step may perform it.
-            foreach (var guard in intent.Guards)
-            {
-                work.Execute(
-                    new Statement(
-                        $"DELETE FROM {guards} WHERE tenant = @tenant AND guard = @guard AND effect_key = @key",
-                        Tenant(claim),
-                        ("guard", guard, ColumnKind.Text),
-                        ("key", intent.Key, ColumnKind.Text)
-                    )
-                );
-            }
+            work.Execute(OncePerGuards.Release(claim.Envelope.Tenant, [intent.Key]));
+        }
+        else if (status == EffectStatus.Succeeded && intent.Tool.Releases is { } undone)
+        {
+            work.Execute(OncePerGuards.Release(claim.Envelope.Tenant, [undone]));
         }
     }
 
@@ -126,6 +122,8 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
         {
             Guard(work, claim, intent, guard);
         }
+
+        Allowances.Hold(work, claim, intent);
     }
 
     private void Guard(IUnitOfWork work, StepClaim claim, EffectIntent intent, string guard)

@@ -33,6 +33,9 @@ internal interface IEffectJournal
     /// <summary>Finds the step that has reserved a business effect.</summary>
     Task<(Guid RunId, string StepId, DateTimeOffset Until)?> HolderAsync(string guard, CancellationToken cancellationToken);
 
+    /// <summary>Reads the shares that the effects of all steps hold of these allowances.</summary>
+    Task<IReadOnlyList<(string Key, Share Share)>> SharesAsync(string[] allowances) => Task.FromResult<IReadOnlyList<(string, Share)>>([]);
+
     /// <summary>Whether the decision an effect comes with allows it.</summary>
     Task<DecisionAdmission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken);
 }
@@ -58,4 +61,7 @@ internal enum AppendResult
 
     /// <summary>Another effect has consumed the decision.</summary>
     Refused,
+
+    /// <summary>Another effect has taken from the same allowance, so the call must pass the gates again.</summary>
+    Outdated,
 }

@@ -70,6 +70,9 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal store
     public Task<(Guid RunId, string StepId, DateTimeOffset Until)?> HolderAsync(string guard) =>
         journal.HolderAsync(guard, CancellationToken.None);
 
+    /// <inheritdoc cref="IEffectJournal.SharesAsync"/>
+    public Task<IReadOnlyList<(string Key, Share Share)>> SharesAsync(string[] allowances) => journal.SharesAsync(allowances);
+
     /// <summary>Buffers a record until the next append or the end of the attempt.</summary>
     public void AddLater(JournalRecord record)
     {

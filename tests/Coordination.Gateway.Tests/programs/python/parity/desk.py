@@ -25,6 +25,7 @@ class Ticket(Model):
 class Order(Model):
     id: str
     total_cents: int
+    items: list[str]
 
 
 class Orders(Model):
@@ -46,6 +47,9 @@ async def support(ticket: Ticket, ctx: Context) -> str:
     async def refund(order: str, cents: int, idempotency_key: str) -> str | None:
         return await outside.call(ticket.port, "refund", f"{order} {cents}", idempotency_key)
 
+    async def refund_items(items: list[str], cents: int, idempotency_key: str) -> str | None:
+        return await outside.call(ticket.port, "part", f"{items[0]} {cents}", idempotency_key)
+
     async def fetch(url: str) -> str | None:
         return await outside.call(ticket.port, "fetch", url, "")
 
@@ -58,14 +62,17 @@ async def support(ticket: Ticket, ctx: Context) -> str:
         covered = Fact("order", equal={"order": "/id"}, at_most={"cents": "/totalCents"})
         lookup = ctx.tool(list_orders, "pure", requires=own, trusts={"order": "/orders/*"})
         payment = ctx.tool(refund, "keyed", scope=["order"], requires=covered, once_per=timedelta(days=365))
+        listed = Fact("order", equal={"items": "/items"}, at_most={"cents": "/totalCents"})
+        part = ctx.tool(refund_items, "keyed", scope=["items", "cents"], requires=listed, once_per=timedelta(days=365))
         ctx.trust("page", {"url": "https://shop.example/faq"})
         web = ctx.tool(fetch, "pure", requires=Fact("page", equal={"url": "/url"}, otherwise="refuse"))
         post = ctx.tool(mail, "keyed", scope=["to"], requires=Fact("caller", equal={"to": "/claims/email"}))
     else:
         lookup = ctx.tool(list_orders, "pure")
         payment = ctx.tool(refund, "keyed", scope=["order"])
+        part = ctx.tool(refund_items, "keyed", scope=["items", "cents"])
         web, post = ctx.tool(fetch, "pure"), ctx.tool(mail, "keyed", scope=["to"])
-    tools = [agents.function_tool(one) for one in (lookup, payment, web, post, ctx.tool(hours, "pure"))]
+    tools = [agents.function_tool(one) for one in (lookup, payment, part, web, post, ctx.tool(hours, "pure"))]
     match ticket.extra:
         case "wrapped":
             tools.append(agents.function_tool(ctx.tool(extra, "pure")))

@@ -11,16 +11,19 @@ const YEAR = 365 * 86_400_000
 const Ticket = z.object({ port: z.int(), customer: z.string(), texts: z.array(z.string()), extra: z.string().default('') })
 const [Customer, Page, Mail] = [z.object({ customer: z.string() }), z.object({ url: z.string() }), z.object({ to: z.string() })]
 const Refund = z.object({ order: z.string(), cents: z.int() })
+const Part = z.object({ items: z.array(z.string()), cents: z.int() })
 
 async function support({ port, customer, texts, extra }: z.infer<typeof Ticket>, ctx: Context): Promise<string> {
   const listOrders = async (args: z.infer<typeof Customer>) => JSON.parse((await outside.call(port, 'orders', args.customer, ''))!)
   const refund = ({ order, cents }: z.infer<typeof Refund>, { key }: ToolCall) => outside.call(port, 'refund', `${order} ${cents}`, key)
+  const refundItems = ({ items, cents }: z.infer<typeof Part>, { key }: ToolCall) => outside.call(port, 'part', `${items[0]} ${cents}`, key)
   const load = ({ url }: z.infer<typeof Page>) => outside.call(port, 'fetch', url, '')
   const mail = ({ to }: z.infer<typeof Mail>, { key }: ToolCall) => outside.call(port, 'mail', to, key)
   const constant = (name: string) => tool({ inputSchema: z.object({}), execute: ctx.tool(name, 'pure', () => 'anything') })
 
   let lookup = ctx.tool('list_orders', 'pure', listOrders)
   let payment = ctx.tool('refund', 'keyed', refund, { scope: ['order'] })
+  let part = ctx.tool('refund_items', 'keyed', refundItems, { scope: ['items', 'cents'] })
   let web = ctx.tool('fetch', 'pure', load)
   let post = ctx.tool('mail', 'keyed', mail, { scope: ['to'] })
   if (ctx.agentType === 'desk') {
@@ -29,6 +32,8 @@ async function support({ port, customer, texts, extra }: z.infer<typeof Ticket>,
     const covered = { kind: 'order', equal: { order: '/id' }, atMost: { cents: '/totalCents' } }
     lookup = ctx.tool('list_orders', 'pure', listOrders, { requires: own, trusts: { order: '/orders/*' } })
     payment = ctx.tool('refund', 'keyed', refund, { scope: ['order'], requires: covered, oncePerMs: YEAR })
+    const listed = { kind: 'order', equal: { items: '/items' }, atMost: { cents: '/totalCents' } }
+    part = ctx.tool('refund_items', 'keyed', refundItems, { scope: ['items', 'cents'], requires: listed, oncePerMs: YEAR })
     ctx.trust('page', { url: 'https://shop.example/faq' })
     web = ctx.tool('fetch', 'pure', load, { requires: { kind: 'page', equal: { url: '/url' }, otherwise: 'refuse' } })
     post = ctx.tool('mail', 'keyed', mail, { scope: ['to'], requires: { kind: 'caller', equal: { to: '/claims/email' } } })
@@ -37,6 +42,7 @@ async function support({ port, customer, texts, extra }: z.infer<typeof Ticket>,
   const tools: ToolSet = {
     list_orders: tool({ inputSchema: Customer, execute: lookup }),
     refund: tool({ inputSchema: Refund, execute: payment }),
+    refund_items: tool({ inputSchema: Part, execute: part }),
     fetch: tool({ inputSchema: Page, execute: web }),
     mail: tool({ inputSchema: Mail, execute: post }),
     hours: constant('hours'),
