@@ -1,4 +1,3 @@
-using Coordination.Client;
 using Coordination.Contracts;
 using Coordination.Testing;
 using Coordination.Workers;

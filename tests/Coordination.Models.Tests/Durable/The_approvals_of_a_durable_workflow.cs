@@ -1,4 +1,3 @@
-using Coordination.AgentFramework;
 using Coordination.Workers;
 using Microsoft.Agents.AI;
 using Microsoft.Agents.AI.Workflows;
@@ -10,16 +9,7 @@ namespace Coordination.Models.Tests.Durable;
 [Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class The_approvals_of_a_durable_workflow
 {
-    private readonly RequestModel model = new(request =>
-        (request.Options!.Instructions![0], request.Results.Contains("paid")) switch
-        {
-            ('d', false) => [RequestModel.Call("to billing", "handoff_to_1")],
-            ('b', false) => [RequestModel.Call("pay", "refund", new { order = 7 })],
-            ('b', true) => [RequestModel.Call("back", "handoff_to_1")],
-            _ => [new TextContent("Done.")],
-        }
-    );
-
+    private readonly RequestModel model = Refunding();
     private readonly List<OpenQuestion> asked = [];
     private string wording = "";
 
@@ -65,6 +55,17 @@ public sealed class The_approvals_of_a_durable_workflow
 
         asked[1].Question.ShouldEndWith("has not made that call.");
     }
+
+    private static RequestModel Refunding() =>
+        new(request =>
+            (request.Options!.Instructions![0], request.Results.Contains("paid")) switch
+            {
+                ('d', false) => [RequestModel.Call("to billing", "handoff_to_1")],
+                ('b', false) => [RequestModel.Call("pay", "refund", new { order = 7 })],
+                ('b', true) => [RequestModel.Call("back", "handoff_to_1")],
+                _ => [new TextContent("Done.")],
+            }
+        );
 
     private object Approve(OpenQuestion question, string thenWording)
     {
