@@ -218,18 +218,21 @@ def test_a_lifespan_surrounds_all_steps_on_their_event_loop() -> None:
     assert events[1:] == ["closed"]
 
 
-def test_an_effect_with_an_undo_survives_the_renaming_of_its_declared_class():
+def test_an_effect_with_an_undo_survives_the_renaming_of_its_declared_class() -> None:
     class Receipt(Model):
         number: int
 
-    classes, refunded = [type("Before", (Receipt,), {})], []
+    class Before(Receipt):
+        pass
+
+    refunded = []
 
     @agent("till.v1")
     async def till(order: dict[str, int], ctx: Context) -> None:
         async def charge(key: str) -> Receipt:
-            return classes[0](number=7)
+            return Before(number=7)
 
-        receipt = await ctx.effect("charge", "keyed", order, charge, returns=classes[0])
+        receipt = await ctx.effect("charge", "keyed", order, charge, returns=Before)
         await ctx.ask("go", "Go on?", bool)
         raise PermanentFailure(f"Receipt {receipt.number} is void.")
 
@@ -240,7 +243,7 @@ def test_an_effect_with_an_undo_survives_the_renaming_of_its_declared_class():
     with TestHost([till]) as host:
         run = host.submit(till, {})
         host.questions(run)
-        classes[0].__qualname__ = "After"
+        Before.__qualname__ = "After"
         host.answer(run, "go", True)
         with pytest.raises(RunFailed, match="Receipt 7 is void"):
             host.run_to_end(run)
