@@ -361,13 +361,14 @@ public sealed class Code_in_an_SDK(Code_in_an_SDK.Programs programs) : IClassFix
         JsonSerializer.Serialize(received).ShouldBe(JsonSerializer.Serialize(expected));
         received!.Trusts.ShouldBe(expected.Trusts);
         // A new option of the engine must join this test. The header is set by a handler that only .NET has.
+        // EveryCall is for a model's tools, so the SDKs' tests of the adapters pass it.
         var usual = JsonSerializer.SerializeToElement(new EffectTool("other"));
         JsonSerializer
             .SerializeToElement(expected)
             .EnumerateObject()
             .Where(option => JsonElement.DeepEquals(option.Value, usual.GetProperty(option.Name)))
             .Select(option => option.Name)
-            .ShouldBe([nameof(EffectTool.KeyHeader)]);
+            .ShouldBe([nameof(EffectTool.EveryCall), nameof(EffectTool.KeyHeader)]);
 
         Exception Capture(EffectIntent intent)
         {

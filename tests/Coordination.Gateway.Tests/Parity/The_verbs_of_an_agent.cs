@@ -47,6 +47,10 @@ public sealed class The_verbs_of_an_agent
         new("Model EmbeddingModel Ask", "model", "model") { Exemption = ComparedWithClients },
         new("Tool ReadTool UnrecordedTool ToolLoop", "tool", "tool") { Exemption = ComparedWithFrameworks },
         new("Trust", "trust", "trust") { Exemption = $"{nameof(Containment.A_hijacked_model)} runs it in each language." },
+        new("AcceptStandingActs", "accept_standing_acts", "acceptStandingActs")
+        {
+            Exemption = "The generated programs of the replay test call it in each language.",
+        },
         new("Unrecorded", "unrecorded", "unrecorded")
         {
             Exemption = "It records nothing, and each language tests it on the work that it can see.",

@@ -15,7 +15,11 @@ internal sealed record History(int Seed, TimeSpan KeepConversations, IReadOnlyLi
     public bool UsesHttp { get; init; }
 
     /// <summary>The release whose defaults its installation has.</summary>
-    public string Defaults { get; init; } = TestDefaults.OfSeed(Seed);
+    public string Defaults
+    {
+        get => field ?? TestDefaults.OfSeed(Seed);
+        init;
+    }
 
     /// <summary>Removes and simplifies operations for as long as the history breaks the same law.</summary>
     public static async Task<Trial> ShrinkAsync(Trial failed, Func<History, Task<Trial>> runAsync)

@@ -47,12 +47,11 @@ internal sealed class AllowanceStore(IUnitOfWorkFactory units)
                     NOT EXISTS (SELECT 1 FROM coordination.effect_guard
                       WHERE {Held(tenant, amounts.AllowancesOfLimits)} AND amount IS NOT NULL AND NOT (effect_key {counted:in}))
                     """;
+            var taken = amount.ToString(CultureInfo.InvariantCulture);
             Sql insert = $"""
                 INSERT INTO coordination.effect_guard (tenant, guard, effect_key, tool, run_id, step_id, held_until, allowance, amount)
                 SELECT {tenant}, {EffectKey.Of(tenant, Guid.Empty, intent.Key, allowance, [])}, {intent.Key}, {intent.Tool.Id},
-                  {claim.Command.RunId}, {claim.Command.StepId}, {period:fromNow}, {allowance}, {amount.ToString(
-                    CultureInfo.InvariantCulture
-                )}
+                  {claim.Command.RunId}, {claim.Command.StepId}, {period:fromNow}, {allowance}, {taken}
                 WHERE {condition}
                 ON CONFLICT (tenant, guard) DO UPDATE SET held_until = excluded.held_until
                 """;
