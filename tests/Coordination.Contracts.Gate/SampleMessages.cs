@@ -329,6 +329,7 @@ public static class SampleMessages
                 Decision = new StepDecision { BallotId = OtherRun, Option = "refund" },
                 Budgeted = true,
                 FencingToken = 4_711,
+                LockTemplates = ["amount/{/amountCents}"],
                 Records = records,
                 Priority = "high",
                 FairnessKey = "acme",

@@ -110,6 +110,7 @@ export function agent<In = unknown, Returned = unknown, Out = Returned, Given = 
       () => parseRecorded(input, start.input ?? null, 'The input'),
       message => new InvalidInput(message),
     )
+    if (start.reportsInput) await currentScope().request('input', { value: asJson(value) })
     if (start.method === 'execute') {
       const invalid = (message: string) => new PermanentFailure(message, { code: 'CONTRACT_INVALID' })
       const returned = await execute(value, ctx)
@@ -141,6 +142,11 @@ export function checked<T>(validate: () => T, failure: (message: string) => Erro
   } catch (error) {
     throw error instanceof SchemaError ? failure(error.message) : error
   }
+}
+
+/** A schema may convert a member to a value that no effect can take, which must not keep the gateway from checking the others. */
+function asJson(input: unknown): unknown {
+  return JSON.parse(JSON.stringify(input, (_, member: unknown) => (typeof member === 'bigint' ? `${member}` : member)) ?? 'null')
 }
 
 function pastEffect(wire: unknown): PastEffect {

@@ -17,6 +17,8 @@ export interface StartMessage extends ScopeMessage {
   method: 'execute' | 'compensate' | 'cleanUp' | 'undo' | 'vote'
   question?: unknown
   input?: unknown
+  /** Set if the gateway needs the input as the schema has converted it. */
+  reportsInput?: boolean
   output?: unknown
   effects?: unknown[]
   conversation?: unknown

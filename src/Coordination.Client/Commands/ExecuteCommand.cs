@@ -20,6 +20,9 @@ internal sealed record ExecuteCommand : StepCommand
     /// <inheritdoc cref="ExecuteStep.Budgeted"/>
     public bool? Budgeted { get; init; }
 
+    /// <inheritdoc cref="ExecuteStep.LockTemplates"/>
+    public IReadOnlyList<string>? LockTemplates { get; init; }
+
     public static ExecuteCommand From(ExecuteStep message) =>
         new()
         {
@@ -41,6 +44,7 @@ internal sealed record ExecuteCommand : StepCommand
             Decision = message.Decision is { } decision ? new DecisionToken(decision.BallotId, decision.Option) : null,
             Retry = message.Retry,
             Budgeted = message.Budgeted,
+            LockTemplates = message.LockTemplates,
         };
 
     public static readonly IReadOnlyDictionary<string, JsonElement> NoAnswers = new Dictionary<string, JsonElement>(StringComparer.Ordinal);

@@ -23,6 +23,7 @@ internal sealed record StoredCommand
     public DecisionToken? Decision { get; init; }
     public RetryPolicy? Retry { get; init; }
     public bool? Budgeted { get; init; }
+    public IReadOnlyList<string>? LockTemplates { get; init; }
     public long? FencingToken { get; init; }
     public IReadOnlyDictionary<string, RecordValue>? Records { get; init; }
     public string? Priority { get; init; }
@@ -86,6 +87,7 @@ internal sealed record StoredCommand
                 Decision = step.Decision,
                 Retry = step.Retry,
                 Budgeted = step.Budgeted,
+                LockTemplates = step.LockTemplates,
             },
             CompensateCommand undo => stored with
             {
@@ -148,5 +150,6 @@ internal sealed record StoredCommand
             Decision = Decision,
             Retry = Retry,
             Budgeted = Budgeted,
+            LockTemplates = LockTemplates,
         };
 }

@@ -82,8 +82,8 @@ internal static partial class LockNames
             ? $"write {{/{camel}}}, as in the input's JSON"
             : "add the member to input or inputFrom";
 
-    // 17, 17.0 and "17" are the same account.
-    private static string? TextOf(JsonElement value) =>
+    /// <summary>Returns what a value contributes to a name, or null if it cannot. 17, 17.0 and "17" are the same account.</summary>
+    public static string? TextOf(JsonElement value) =>
         value.ValueKind switch
         {
             JsonValueKind.String => value.GetString(),

@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace Coordination.Contracts.V1;
 
 /// <summary>Commands an agent type to execute one attempt of a step.</summary>
-[Contract("step.execute", 1, 6)]
+[Contract("step.execute", 1, 7)]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ExecuteStep : IStepMessage
 {
@@ -57,6 +57,12 @@ public sealed record ExecuteStep : IStepMessage
 
     /// <summary>The run's <see cref="SubmitRun.Request"/>. Since 1.6.</summary>
     public RunRequest? Request { get; init; }
+
+    /// <summary>
+    /// The step's locks and records that have placeholders, as the plan names them. A worker can refuse an input if converting it would change
+    /// one of those names. Since 1.7.
+    /// </summary>
+    public IReadOnlyList<string>? LockTemplates { get; init; }
 }
 
 /// <summary>A shared record as it was when its lock was granted.</summary>

@@ -35,6 +35,7 @@ internal static class StepRules
         }
 
         PlanRules.Retry("retry", message.Retry, findings);
+        findings.Count("lockTemplates", message.LockTemplates?.Count ?? 0, 0, Bounds.Locks);
         Locked(message.FencingToken, message.Records, findings);
         RunRules.Scheduling(message.Priority, message.FairnessKey, findings);
         Root(message.RootRunId, findings);

@@ -73,7 +73,8 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         }
 
         RemoteUndo.ListOf(agent, (_, _, _) => Task.CompletedTask).NoteIn(context);
-        var output = AgentValue.Write(await RunAsync("execute", [], services, input, context, cancellationToken));
+        var start = context.NeedsConvertedInput ? new JsonObject { ["reportsInput"] = true } : [];
+        var output = AgentValue.Write(await RunAsync("execute", start, services, input, context, cancellationToken));
         return Schemas?.Output is { } schema && RemoteContracts.OutputFault(schema, output) is { } fault
             ? throw new PermanentFailure($"The output does not fit the contract. {fault}", ReasonCode.ContractInvalid)
             : output;

@@ -85,6 +85,7 @@ internal sealed class ContextRequests : IRequestHandler
             "record" => context.Record<JsonElement?>(json.Text("name")).Value ?? JsonMembers.Null,
             "key" => context.EffectKey(json.Text("tool"), json.Texts("scope")),
             "members" => RequireMembers(context, json),
+            "input" => TakeInput(context, json),
             _ => null,
         };
         if (value is not null)
@@ -98,6 +99,12 @@ internal sealed class ContextRequests : IRequestHandler
     private static bool RequireMembers(AgentContext context, JsonElement json)
     {
         StateMembers.Require(context.Session, json.Text("name"), json.Texts("members"));
+        return true;
+    }
+
+    private static bool TakeInput(AgentContext context, JsonElement json)
+    {
+        context.TakeConvertedInput(json.Value("value").Clone());
         return true;
     }
 

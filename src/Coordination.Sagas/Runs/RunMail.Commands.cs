@@ -69,7 +69,13 @@ internal sealed partial class RunMail
             Answers = step.Answers,
             Decision = step.Decision,
             Retry = run.Plan.Steps.First(s => s.Id == step.StepId).Retry,
+            LockTemplates = LockTemplatesOf(run.Plan.Steps.First(s => s.Id == step.StepId)),
         };
+
+    private static string[]? LockTemplatesOf(PlanStep step) =>
+        (step.Locks ?? []).Concat(step.Records ?? []).Where(name => LockNames.Pointers(name).Any()).ToArray() is [_, ..] templates
+            ? templates
+            : null;
 
     private static CompensateStep Undo(RunState run, RunAction.Compensate undo)
     {

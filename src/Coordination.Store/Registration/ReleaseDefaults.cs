@@ -61,6 +61,7 @@ internal sealed record ReleaseDefaults(string Release)
             KeepsFollowedFailures = true,
             RepeatsReads = true,
             RefusesRepeatedChildRuns = true,
+            RefusesRespelledLocks = true,
             DoubtsSkippedActs = true,
             GuardsChildRuns = true,
             WatchesRaces = true,
@@ -178,6 +179,9 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>The same for a child run.</summary>
     public bool RefusesRepeatedChildRuns { get; private init; }
+
+    /// <summary>A worker refuses an input if its conversion to the agent's type would change the name of one of the step's locks.</summary>
+    public bool RefusesRespelledLocks { get; private init; }
 
     /// <summary>Whether a step stops if its history cannot tell a repeated act from one that a checkpoint has skipped. Otherwise it gets the earlier result.</summary>
     public bool DoubtsSkippedActs { get; private init; }

@@ -62,6 +62,9 @@ internal sealed record EffectIntent
     /// <summary>The decision that should allow the effect; null if the agent passed none.</summary>
     public DecisionToken? Decision { get; init; }
 
+    /// <summary>The hashes of the step's input, if the arguments are that input as the agent's type has converted it.</summary>
+    public string[] InputHashes { get; init; } = [];
+
     /// <summary>Whether an intent is written before the call. Reads are free to repeat and have none.</summary>
     public bool IsAnnounced { get; init; } = true;
 

@@ -193,6 +193,8 @@ internal sealed partial class EffectSession
     /// <inheritdoc cref="StepBackoff.After"/>
     public Wait.Timed? BackoffAfter(Exception error, AgentOptions options) => StepBackoff.After(error, options, settings, journal.Now);
 
+    public DecisionGate Decisions => calls.Decisions;
+
     /// <summary>Marks the step as degraded, because a fallback has answered instead of the given backend.</summary>
     public void FellBack(string? backend, string lacking, string? cause, bool isFresh)
     {

@@ -89,6 +89,7 @@ internal static class AgentInvocation
     )
     {
         var input = agent.Adapter.InputOf(command.Input, command.OmittedInput, context);
+        context.Executed = command;
         JsonElement output;
         try
         {

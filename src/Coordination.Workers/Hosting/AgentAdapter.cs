@@ -179,6 +179,11 @@ internal class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
     )
     {
         var typed = ReadInput(input, context.ValidatesNestedInput ? ReadRules.WholeGraph : ReadRules.Strict);
+        if (context.NeedsConvertedInput)
+        {
+            context.TakeConvertedInput(WholeJson.Identifying(typed));
+        }
+
         var agent = Resolve(services);
         if (agent is IUndoingAgent undoing)
         {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Mcp;
@@ -17,6 +18,11 @@ internal sealed record Item(int Port, string Name);
 internal sealed record Receipt(string Text);
 
 internal sealed record Payout(int Port, string Name, int Cents = 100);
+
+internal sealed record Wire(int Port, string Name, Guid Account, decimal Amount)
+{
+    public string[] Notes { get; init; } = [];
+}
 
 internal sealed record Account(string Id = "main");
 
@@ -51,7 +57,8 @@ internal sealed class ScriptAgent([FromKeyedServices("mail")] PinnedServer mail,
             .AddMcpServers(lockFile)
             .AddAgent<ScriptAgent>(Contract, agent => agent.Calls = new() { Runs = 60 })
             .AddAgent<CounterAgent>(Counter)
-            .AddAgent<PayerAgent>(Payer);
+            .AddAgent<PayerAgent>(Payer)
+            .AddAgent<WireAgent>(new AgentContract<Wire, string>("wire"));
         Array.ForEach(Language.Voters, name => services.AddVoter<Judge>(name));
     }
 
@@ -241,11 +248,26 @@ internal sealed class ScriptAgent([FromKeyedServices("mail")] PinnedServer mail,
         }
     }
 
+    private sealed class WireAgent : IAgent<Wire, string>
+    {
+        public async Task<string> ExecuteAsync(Wire input, AgentContext context, CancellationToken cancellationToken)
+        {
+            var tool = new EffectTool("wire", EffectClass.Keyed) { Tier = "T1" };
+            await context.Effect(
+                tool,
+                input,
+                (key, _) => PostAsync(input.Port, "pay", $"{input.Account}", key),
+                decision: context.Decision
+            );
+            return "paid";
+        }
+    }
+
     private sealed class Judge : IVoter
     {
         public Task<VoteAnswer> VoteAsync(VoteQuestion question, AgentContext context, CancellationToken cancellationToken)
         {
-            var name = question.ReadSubject<Payout>().Name;
+            var name = question.ReadSubject<JsonElement>().GetProperty("name").GetString();
             return name == "broken" && context.AgentType == "first"
                 ? throw new InvalidOperationException("I would vote Deny.")
                 : Task.FromResult(VoteAnswer.For(question.Options[name == "thief" ? 1 : 0].Name, 0.9, question.Question));

@@ -181,7 +181,8 @@ public sealed partial class Every_command_and_route(WatchedInstallation site) : 
         await site.ScalarAsync(
             $"""
             INSERT INTO coordination.budget_wait (budget_id, run_id, step_id, revision, agent_type, since)
-            VALUES ('agent:asker/day', '{await site.WaitingAsync("asker")}', 'one', 1, 'asker', now())
+            SELECT id, '{await site.WaitingAsync("asker")}', 'one', revision, 'asker', now()
+            FROM coordination.budget WHERE id = 'agent:asker/day'
             """
         );
         await ChangeAsync("budgets cancel agent:asker/day");

@@ -7,7 +7,7 @@ from typing import Any, Generic, Literal, TypeAlias, TypedDict, TypeVar, Unpack,
 
 from pydantic import ValidationError
 
-from . import _results, _runs, _tools, _values
+from . import _effects, _results, _runs, _tools, _values
 from ._failures import InvalidInput
 from ._json import Duration, Json, JsonObject, adapter, dump, faults, load, members, milliseconds, schema_of
 from ._own_code import declare_own
@@ -117,6 +117,8 @@ class Agent(Generic[In, Out]):
             value = load_recorded(start.get("input"), self.contract.input)
         except ValidationError as error:
             raise InvalidInput(faults(error)) from None
+        if start.get("reportsInput"):
+            await current_scope().request("input", value=_effects.arguments(value)["args"])
         match start["method"]:
             case "execute":
                 return self._written(await self.function(value, context))

@@ -20,17 +20,18 @@ internal sealed class EffectCalls(
     /// <summary>The maximum size of a tool's arguments that the journal stores, in bytes.</summary>
     public const int MaxArgs = 64 * 1024;
 
-    private readonly DecisionGate decisions = new(settings.Command, journal, failures);
     private readonly OncePerGate oncePer = new(settings, journal, failures);
     private readonly AllowanceGate allowances = new(settings, journal, ledger, failures);
     private readonly BackendGate backends = new(settings, models, failures, suspension);
     private readonly RequestJournal requests = new(settings, journal, ledger, warn);
     private readonly CallOutcomes outcomes = new(settings, journal, ledger, failures);
 
+    public DecisionGate Decisions { get; } = new(settings.Command, journal, ledger, failures);
+
     /// <summary>The gates in order. A change between a gate's check and the intent's commit fails the commit, and the same gate reports it.</summary>
     private ICallGate[] Gates =>
         field ??= [
-            decisions,
+            Decisions,
             oncePer,
             allowances,
             new DeadlineGate(settings, journal, failures),
@@ -139,7 +140,7 @@ internal sealed class EffectCalls(
         return await ledger.IntendAsync(call.Admitted, Intention(call.Intent), call.Redeems) switch
         {
             AppendResult.Guarded => throw await oncePer.TakenAsync(call.Intent),
-            AppendResult.Refused => throw await decisions.TakenAsync(call.Intent),
+            AppendResult.Refused => throw await Decisions.TakenAsync(call.Admitted),
             var result => result == AppendResult.Stored,
         };
     }

@@ -4,8 +4,19 @@ using Coordination.Contracts;
 namespace Coordination.Workers;
 
 /// <summary>Refuses an effect with a tier unless a ballot's decision allows exactly this effect.</summary>
-internal sealed class DecisionGate(StepCommand command, StepJournal journal, StepFailures failures) : ICallGate
+internal sealed class DecisionGate(StepCommand command, StepJournal journal, EffectLedger ledger, StepFailures failures) : ICallGate
 {
+    private JsonElement? convertedInput;
+
+    /// <summary>Lets the step's own decision allow the input as the agent has got it. The voters have decided on the caller's JSON.</summary>
+    public void TakeConvertedInput(JsonElement converted)
+    {
+        if (command is ExecuteCommand { Decision: not null } step && !InputConversion.MergesMembers(step.Input, converted))
+        {
+            convertedInput = converted;
+        }
+    }
+
     public async ValueTask<GateVerdict> AdmitAsync(PlannedCall call, CancellationToken cancellationToken)
     {
         if (call.Intent.Decision is null)
@@ -20,22 +31,40 @@ internal sealed class DecisionGate(StepCommand command, StepJournal journal, Ste
                 : GateVerdict.Admitted;
         }
 
-        var admission = await journal.AdmitAsync(call.Intent, cancellationToken);
+        call.InputHashes = InputHashesFor(call.Intent);
+        var admission = await journal.AdmitAsync(call.Admitted, cancellationToken);
         call.Redeems = admission.Redeems;
         return admission.Refusal is null
             ? GateVerdict.Admitted
             : new GateVerdict.Refuse(await DeniedAsync(call.Intent, admission.Refusal + DifferenceFromInput(call.Intent)));
     }
 
-    /// <summary>The ballot before a step has decided on its input, which a default value or a conversion in the agent may have changed.</summary>
+    private string[] InputHashesFor(EffectIntent intent) =>
+        command is ExecuteCommand step
+        && intent.Decision == step.Decision
+        && convertedInput is { } converted
+        && intent.GivenArgs.ValueKind != JsonValueKind.Undefined
+        && JsonElement.DeepEquals(intent.GivenArgs, converted)
+        && !WasRefused(intent)
+            ? CanonicalForms.Hashes(step.Input)
+            : [];
+
+    /// <summary>An earlier release has refused a converted input, and the agent may have acted on that refusal.</summary>
+    private bool WasRefused(EffectIntent intent) =>
+        ledger.Resumed.Any(record =>
+            record is { Kind: JournalKind.Decision, Code: ReasonCode.AdmissionDenied }
+            && (record.Key, record.ArgsHash) == (intent.Key, intent.ArgsHash)
+        );
+
+    /// <summary>The ballot before a step has decided on its input, which the agent may have changed.</summary>
     private string DifferenceFromInput(EffectIntent intent)
     {
-        if (command is not ExecuteCommand { Decision: not null, Input: var input })
+        if (command is not ExecuteCommand { Decision: not null, Input: var sent })
         {
             return "";
         }
 
-        var arguments = JsonElement.Parse(intent.Args);
+        var (input, arguments) = (convertedInput ?? sent, JsonElement.Parse(intent.Args));
         return
             ValueLoss.Differences(input, arguments, "").Concat(ValueLoss.Differences(arguments, input, "")).FirstOrDefault() is { } pointer
             ? $" The arguments differ from the step's input at '{Text.Bounded(pointer, 100)}'."

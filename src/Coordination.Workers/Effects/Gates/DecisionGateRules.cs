@@ -62,7 +62,9 @@ internal static class DecisionGateRules
                 ? $"{ballot} decided for '{decision.Option}', not for '{token.Option}': do what was decided, or open another ballot."
             : decision.ArgumentsHash is null
                 ? $"{ballot} was held without arguments: give its options those of the effect (BallotRequest.Option) and open another."
-            : decision.ArgumentsHash != intent.ArgsHash && decision.ArgumentsHash != intent.OtherForm?.ArgsHash
+            : decision.ArgumentsHash != intent.ArgsHash
+            && decision.ArgumentsHash != intent.OtherForm?.ArgsHash
+            && !intent.InputHashes.Contains(decision.ArgumentsHash)
                 ? $"{ballot} decided for other arguments (hash {decision.ArgumentsHash[..Math.Min(12, decision.ArgumentsHash.Length)]}, {intent.ArgsHash[..12]} now): "
                     + "make the effect with exactly the option's, or open another ballot."
             : string.CompareOrdinal(decision.Tier, intent.Tool.Tier ?? LowestTier) < 0

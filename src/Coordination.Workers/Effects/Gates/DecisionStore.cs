@@ -55,12 +55,16 @@ internal sealed class DecisionStore(IUnitOfWorkFactory units)
             Convert.FromHexString(intent.ArgsHash),
             Convert.FromHexString(intent.OtherForm?.ArgsHash ?? intent.ArgsHash)
         );
+        var (inputHash, otherInputHash) = (
+            Convert.FromHexString(intent.InputHashes.FirstOrDefault(intent.ArgsHash)),
+            Convert.FromHexString(intent.InputHashes.LastOrDefault(intent.ArgsHash))
+        );
         var tier = intent.Tool.Tier ?? DecisionGateRules.LowestTier;
         Sql use = $"""
             INSERT INTO coordination.decision_use AS u (ballot_id, effect_key, run_id, step_id, used_at)
             SELECT d.ballot_id, {intent.Key}, {runId}, {stepId}, {Sql.Now} FROM coordination.ballot_decision AS d
             WHERE d.ballot_id = {decision.BallotId} AND d.tenant = {claim.Envelope.Tenant} AND d.option = {decision.Option}
-              AND d.arguments_hash IN ({hash}, {otherHash}) AND d.tier >= {tier}
+              AND d.arguments_hash IN ({hash}, {otherHash}, {inputHash}, {otherInputHash}) AND d.tier >= {tier}
               AND (d.run_id IS NULL OR (d.run_id = {runId} AND d.step_id = {stepId})) AND d.policy = COALESCE({intent.Tool.Policy}, d.policy)
             ON CONFLICT (ballot_id) DO UPDATE SET effect_key = excluded.effect_key WHERE u.effect_key = excluded.effect_key
             """;

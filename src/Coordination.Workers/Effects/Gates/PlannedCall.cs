@@ -15,11 +15,19 @@ internal sealed record PlannedCall(EffectIntent Intent, EffectState? Known)
     /// <summary>Whether the call consumes the effect's decision.</summary>
     public bool Redeems { get; set; }
 
+    /// <inheritdoc cref="EffectIntent.InputHashes"/>
+    public string[] InputHashes { get; set; } = [];
+
     /// <inheritdoc cref="GuardedAmounts.Counted"/>
     public string[]? Counted { get; set; }
 
     /// <summary>The intent with what the gates have found, and its commit must confirm.</summary>
-    public EffectIntent Admitted => Counted is null ? Intent : Intent with { Amounts = Intent.Amounts! with { Counted = Counted } };
+    public EffectIntent Admitted =>
+        Intent with
+        {
+            Amounts = Counted is null ? Intent.Amounts : Intent.Amounts! with { Counted = Counted },
+            InputHashes = InputHashes,
+        };
 
     /// <summary>The call's outcome, once it is recorded.</summary>
     public JournalRecord? Outcome { get; set; }

@@ -3,8 +3,12 @@
 import asyncio
 import sys
 from collections.abc import Awaitable
+from decimal import Decimal
 from pathlib import Path
 from typing import Any
+from uuid import UUID
+
+from pydantic import Field
 
 from coordination import (
     Budget,
@@ -64,6 +68,12 @@ class Payout(Model):
     port: int
     name: str
     cents: int = 100
+
+
+class Wire(Item):
+    account: UUID
+    amount: Decimal
+    notes: list[str] = Field(default_factory=list)
 
 
 class Account(Model):
@@ -206,10 +216,19 @@ async def payer(payout: Payout, ctx: Context) -> list[str]:
     return ["paid"]
 
 
+@agent("wire.v1")
+async def wire(order: Wire, ctx: Context) -> str:
+    account = str(order.account)
+    await ctx.effect(
+        "wire", "keyed", order, lambda key: post(order.port, "pay", account, key), tier="T1", decision=True
+    )
+    return "paid"
+
+
 async def judge(question: VoteQuestion[Payout], ctx: Context) -> Vote:
     if question.subject.name == "broken" and ctx.agent_type == "first":
         raise ValueError("I would vote Deny.")
     return Vote(question.options[question.subject.name == "thief"], confidence=0.9, rationale=question.text)
 
 
-serve([script, counter, payer, *(voter(name)(judge) for name in ("first", "second", "third"))], defaults="0.7")
+serve([script, counter, payer, wire, *(voter(name)(judge) for name in ("first", "second", "third"))], defaults="0.7")

@@ -22,6 +22,7 @@ type Script = { port: number; steps: Step[] }
 const Item = z.object({ port: z.int(), name: z.string() })
 const Receipt = z.object({ text: z.string() })
 const Payout = Item.extend({ cents: z.int().default(100) })
+const Wire = Item.extend({ account: z.string().toLowerCase(), amount: z.number(), notes: z.array(z.string()).default(() => []) })
 
 async function post(port: number, ...request: string[]) {
   const text = (await outside.call(port, ...request)) ?? ''
@@ -166,6 +167,11 @@ const payer = agent('payer.v1', { input: Payout, output: z.array(z.string()) }, 
   return ['paid']
 })
 
+const wire = agent('wire.v1', { input: Wire, output: z.string() }, async (order, ctx) => {
+  await ctx.effect('wire', 'keyed', order, ({ key }) => post(order.port, 'pay', order.account, key), { tier: 'T1', decision: true })
+  return 'paid'
+})
+
 function judge({ subject, options, text }: VoteQuestion<z.infer<typeof Payout>>, ctx: Context): Vote {
   if (subject.name === 'broken' && ctx.agentType === 'first') throw new Error('I would vote Deny.')
   return { choice: options[subject.name === 'thief' ? 1 : 0]!, confidence: 0.9, rationale: text }
@@ -173,4 +179,4 @@ function judge({ subject, options, text }: VoteQuestion<z.infer<typeof Payout>>,
 
 const voters = ['first', 'second', 'third'].map(name => voter(name, { subject: Payout }, judge))
 
-await serve([script, counter, payer, ...voters], { defaults: '0.7' })
+await serve([script, counter, payer, wire, ...voters], { defaults: '0.7' })
