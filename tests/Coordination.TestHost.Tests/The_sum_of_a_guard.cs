@@ -113,6 +113,28 @@ public sealed class The_sum_of_a_guard
         await Should.ThrowAsync<EffectFailure>(() => PayAsync(context, each, "\"a\"", "101"));
     }
 
+    [Theory]
+    [InlineData("""["a"]""", """["a","a"]""", false), InlineData("""["a","b"]""", """["b","a"]""", false)]
+    [InlineData("""["a"]""", """["a","b"]""", false), InlineData("""["a"]""", """["b"]""", true)]
+    [InlineData("""["twice"]""", """["twice","c"]""", true), InlineData("""["twice"]""", """["twice","twice"]""", false)]
+    public async Task Without_an_amount_counts_the_elements_of_a_list_in_the_scope(string items, string nextItems, bool fits)
+    {
+        var context = Trusting(new() { Defaults = TestDefaults.Newest });
+        context.Trust("order", JsonElement.Parse("""{"items":["twice","twice","c"]}"""));
+        var byItems = Refund with
+        {
+            Scope = ["items"],
+            Requires = new("order") { Equal = { ["items"] = "/items" } },
+        };
+        await PayAsync(context, byItems, items, "0");
+
+        var failure = await Record.ExceptionAsync(() => PayAsync(context, byItems, nextItems, "0"));
+
+        (failure as EffectFailure)?.Code.ShouldBe(ReasonCode.AdmissionDenied);
+        (failure is null, made).ShouldBe((fits, fits ? 2 : 1));
+        await PayAsync(context, byItems with { Name = "label" }, items, "0");
+    }
+
     /// <summary>The first order is listed twice.</summary>
     private static TestAgentContext Trusting(TestAgentContext context)
     {

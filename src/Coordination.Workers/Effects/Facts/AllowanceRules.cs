@@ -30,8 +30,8 @@ internal static class AllowanceRules
 
     /// <summary>Returns the limits of each fact that would permit the call if it were the only one.</summary>
     public static Share[][] LimitsOf(RequiredFact required, JsonElement arguments, IEnumerable<JsonElement> facts) =>
-        [
-            .. facts
+        Largest(
+            facts
                 .Where(fact => FactRules.Mismatch(required, arguments, [fact]) is null)
                 .Select(fact =>
                     SharesOf(
@@ -40,7 +40,13 @@ internal static class AllowanceRules
                         pointer => FactRules.AmountOf(JsonPointer.Find(fact, pointer)!.Value)!.Value
                     )
                 )
-                .Where(limits => limits[0].Allowances.Length <= MaxAllowances)
+        );
+
+    /// <summary>Selects the facts whose limits are recorded.</summary>
+    public static Share[][] Largest(IEnumerable<Share[]> facts) =>
+        [
+            .. facts
+                .Where(limits => limits.Length <= MaxAllowances && limits[0].Allowances.Length <= MaxAllowances)
                 .DistinctBy(limits => JsonSerializer.Serialize(limits))
                 .OrderByDescending(limits => limits[0].Amount)
                 .Take(MaxFacts),
@@ -86,7 +92,7 @@ internal static class AllowanceRules
         conditions.Values.Distinct().Order(StringComparer.Ordinal);
 
     /// <summary>Two sources may list one id as a number and as a string.</summary>
-    private static string TextOf(JsonElement value) => Encoding.UTF8.GetString(CanonicalForms.Of(value)[0]).Trim('"');
+    public static string TextOf(JsonElement value) => Encoding.UTF8.GetString(CanonicalForms.Of(value)[0]).Trim('"');
 
     private static decimal Sum(IEnumerable<decimal> amounts) =>
         amounts.Aggregate(0m, (sum, amount) => amount >= decimal.MaxValue - sum ? decimal.MaxValue : sum + amount);

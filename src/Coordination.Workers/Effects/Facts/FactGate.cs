@@ -56,15 +56,9 @@ internal sealed class FactGate(EffectSession session)
                 added => added with { Value = stop?.Value ?? $"{fresh = Decide(added.Branch)}" }
             );
             verdict = FactVerdict.Parse(taken.Request.Value!);
-            if (session.Defaults.SumsGuardedAmounts && intent.IsKept && required is { PerCall: false, AtMost.Count: > 0 })
+            if (session.Defaults.SumsGuardedAmounts && intent.IsKept && required is { PerCall: false })
             {
-                var limits = verdict == FactVerdict.Matched ? RecordedLimits(required) : null;
-                var excess = FactRules.Excess(required, required.AtMost.Keys.Order(StringComparer.Ordinal));
-                var ifUsedUp = FactVerdict.Stop(JournalKind.UsedUp(excess), canAsk && required.Otherwise == WithoutFact.Ask);
-                verdict = verdict with
-                {
-                    Amounts = new(required.Kind, AllowanceRules.TakenBy(required, arguments), limits, name, ifUsedUp),
-                };
+                verdict = verdict with { Amounts = AmountsOf(required, isMatched: verdict == FactVerdict.Matched) };
             }
         }
 
@@ -76,18 +70,33 @@ internal sealed class FactGate(EffectSession session)
 
         return verdict;
 
-        Share[][] RecordedLimits(RequiredFact guard)
+        GuardedAmounts? AmountsOf(RequiredFact guard, bool isMatched)
+        {
+            var elements = ElementRules.Of(intent.Tool, arguments);
+            if (elements is null && guard.AtMost.Count == 0)
+            {
+                return null;
+            }
+
+            var limits = isMatched
+                ? RecordedLimits(() =>
+                    elements?.LimitsOf(session.Facts.Of(guard.Kind))
+                    ?? AllowanceRules.LimitsOf(guard, arguments, session.Facts.Of(guard.Kind))
+                )
+                : null;
+            var excess = FactRules.Excess(guard, elements?.Counted ?? [.. guard.AtMost.Keys.Order(StringComparer.Ordinal)]);
+            var ifUsedUp = FactVerdict.Stop(JournalKind.UsedUp(excess), canAsk && guard.Otherwise == WithoutFact.Ask);
+            return new(guard.Kind, elements?.Taken ?? AllowanceRules.TakenBy(guard, arguments), limits, name, ifUsedUp);
+        }
+
+        Share[][] RecordedLimits(Func<Share[][]> limits)
         {
             var recorded = scheduler.Take(
                 request with
                 {
                     Name = $"the limits of {name}",
                 },
-                added =>
-                    added with
-                    {
-                        Value = JsonSerializer.Serialize(AllowanceRules.LimitsOf(guard, arguments, session.Facts.Of(guard.Kind))),
-                    }
+                added => added with { Value = JsonSerializer.Serialize(limits()) }
             );
             return JsonSerializer.Deserialize<Share[][]>(recorded.Request.Value!)!;
         }

@@ -21,7 +21,7 @@ public sealed class RequiredFact(string kind)
     /// </summary>
     public IDictionary<string, string> AtMost { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
-    /// <summary>Whether <see cref="AtMost"/> limits each call on its own, instead of their sum.</summary>
+    /// <summary>Whether <see cref="AtMost"/> limits each call on its own, instead of their sum. Without a limit, whether effects may repeat the elements of a list.</summary>
     public bool PerCall { get; init; }
 
     /// <summary>What happens to a model's call that matches no fact. A call by the agent's own code always fails with ADMISSION_DENIED.</summary>
