@@ -11,15 +11,25 @@ interface Racer {
   isReported: boolean
 }
 
+/** The requests and the child runs that may belong to those arms of an undecided race that are async functions. */
+interface Inside {
+  readonly requests: Map<number, Pending>
+  readonly racers: Racer[]
+}
+
 export class Races {
   readonly #racers = new WeakMap<object, Racer>()
   readonly #changed = new Set<Racer>()
-  /** The child runs of the running activation. One of them may be inside an arm that is an async function. */
-  #recent: Racer[] = []
+  readonly #undecided = new Set<Inside>()
+  /** What the running activation has requested. */
+  #recent: Inside = { requests: new Map(), racers: [] }
   #opened: Pending | undefined
 
-  opened(request: Pending): void {
+  /** A request that follows the result of one inside an arm is inside that arm too. */
+  opened(request: Pending, after: number): void {
     if (request.op === 'child' || request.op === 'ask') this.#opened = request
+    this.#recent.requests.set(request.id, request)
+    for (const { requests } of this.#undecided) if (requests.get(after)?.settled) requests.set(request.id, request)
   }
 
   /** Links a call of the context to the request that it makes. */
@@ -30,7 +40,8 @@ export class Races {
     if (!request || !(promise instanceof Watched)) return promise
     const racer: Racer = { request, awaits: 0, losses: 0, isReported: false }
     this.#racers.set(promise, racer)
-    if (request.op === 'child') this.#recent.push(racer)
+    for (const inside of request.op === 'child' ? [this.#recent, ...this.#undecided] : [])
+      if (inside.requests.has(request.id)) inside.racers.push(racer)
     promise.onAwait = () => {
       racer.awaits++
       this.#changed.add(racer)
@@ -41,15 +52,17 @@ export class Races {
   /** `given` has the arguments of `Promise.race` or `any`, and `arms` their native promises. */
   started(method: 'race' | 'any', given: unknown[], arms: Promise<unknown>[]): void {
     const direct = given.flatMap(arm => this.#racers.get(arm as object) ?? [])
-    const inside = this.#recent.filter(racer => !direct.includes(racer))
-    if (direct.length + inside.length === 0) return
     const running = new Set(given.filter(arm => !(arm instanceof Watched)))
+    if (direct.length + running.size === 0) return
+    const inside = { requests: new Map(this.#recent.requests), racers: this.#recent.racers.filter(racer => !direct.includes(racer)) }
+    if (running.size > 0) this.#undecided.add(inside)
     let isDecided = false
     const ended = (arm: unknown, decides: boolean) => () => {
       running.delete(arm)
       if (isDecided || !decides) return
       isDecided = true
-      for (const racer of [...direct, ...inside.filter(one => running.size > 0 && one.awaits > 0)]) {
+      this.#undecided.delete(inside)
+      for (const racer of [...direct, ...inside.racers.filter(one => running.size > 0 && one.awaits > 0)]) {
         racer.losses++
         this.#changed.add(racer)
       }
@@ -70,6 +83,6 @@ export class Races {
   }
 
   endActivation(): void {
-    this.#recent = []
+    this.#recent = { requests: new Map(), racers: [] }
   }
 }

@@ -81,6 +81,7 @@ test('a time limit cancels its child, and what that has paid stops the fallback'
 test.each<[string, Code]>([
   ['itself', ctx => pay(ctx, 'sleep pay')],
   ['inside a function', async ctx => `${await pay(ctx, 'sleep pay')}!`],
+  ['after a read in a function', async ctx => `${await ctx.read('limit', {}, () => 1)} ${await pay(ctx, 'sleep pay')}`],
 ])('a child that has lost a race %s stops the next act', async (_, arm) => {
   await expect(output(ctx => Promise.race([arm(ctx), ctx.sleep(HOUR)]))).rejects.toThrow("'card' still runs")
   expect(calls).toEqual([])
@@ -88,6 +89,13 @@ test.each<[string, Code]>([
 
 test('a child beside another branch stops nothing', async () => {
   await output(ctx => Promise.all([pay(ctx, 'sleep pay'), ctx.sleep(HOUR).then(() => act(ctx, 'mail'))]))
+
+  expect(calls).toEqual(['mail', 'card', 'wallet'])
+})
+
+test('a child beside a race in another branch stops nothing', async () => {
+  const slow = async (ctx: Context) => await ctx.sleep(2 * HOUR)
+  await output(ctx => Promise.all([Promise.race([slow(ctx), ctx.sleep(HOUR)]).then(() => act(ctx, 'mail')), pay(ctx, 'sleep pay')]))
 
   expect(calls).toEqual(['mail', 'card', 'wallet'])
 })

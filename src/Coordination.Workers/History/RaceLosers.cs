@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 
 namespace Coordination.Workers;
 
@@ -12,6 +13,17 @@ internal static class RaceLosers
         "m_continuationObject",
         BindingFlags.Instance | BindingFlags.NonPublic
     );
+
+    private static readonly ConditionalWeakTable<Task, Task> Links = [];
+
+    /// <summary>Notes that a running task will complete another one, which does not await it.</summary>
+    public static void Link(Task task, Task dependent)
+    {
+        if (!task.IsCompleted)
+        {
+            Links.Add(task, dependent);
+        }
+    }
 
     /// <summary>Notes which tasks await the open child runs and questions, if the result that is delivered next may decide a race.</summary>
     public static void BeforeDelivery(PendingCall winner, IReadOnlyCollection<PendingCall> open)
@@ -64,6 +76,7 @@ internal static class RaceLosers
 
         return awaiters
             .Select(awaiter => awaiter is Action { Target: Task method } ? method : awaiter)
+            .Append(Links.TryGetValue(task, out var dependent) ? dependent : null)
             .OfType<object>()
             .Where(awaiter => awaiter is not Task { IsCompleted: true });
     }

@@ -112,6 +112,30 @@ public sealed class A_fallback_after_a_child_run
         static void Cancel(CancellationTokenSource source) => source.Cancel();
     }
 
+    [Theory, InlineData(1, 2), InlineData(2, 1)]
+    public async Task Is_stopped_while_a_child_that_has_lost_against_a_time_limit_still_runs(int limitMinutes, int workMinutes)
+    {
+        var run = await RunAsync(
+            (context, token) =>
+                Task.WhenAny(
+                    Card(context, "sleep pay", token),
+                    context.WithTimeoutAsync(
+                        "other",
+                        TimeSpan.FromMinutes(limitMinutes),
+                        async limited =>
+                        {
+                            await context.SleepAsync(TimeSpan.FromMinutes(workMinutes), limited);
+                            return true;
+                        },
+                        token
+                    )
+                )
+        );
+
+        (run.Status, Calls).ShouldBe((RunInfo.Failed, ""));
+        run.Result!.ShouldContain("'card' still runs");
+    }
+
     [Fact]
     public async Task Is_no_name_for_an_act_beside_a_child_that_the_agent_awaits_later()
     {

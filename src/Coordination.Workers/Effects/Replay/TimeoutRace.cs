@@ -16,9 +16,9 @@ internal static class TimeoutRace
         var race = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var (token, winner) = (race.Token, new TaskCompletionSource<T>());
         var (scope, overdue) = (scheduler.Current.Scope, new List<string>());
-        _ = CompeteAsync(ExpireAsync(startSleep(token)), cancels: expiry);
+        RaceLosers.Link(CompeteAsync(ExpireAsync(startSleep(token)), cancels: expiry), winner.Task);
         Flow.Current = scheduler.Current with { TimeLimit = expiry.Token };
-        _ = CompeteAsync(WorkAsync(), cancels: null);
+        RaceLosers.Link(CompeteAsync(WorkAsync(), cancels: null), winner.Task);
         return await winner.Task;
 
         async Task<T> WorkAsync() => await wait(token);
