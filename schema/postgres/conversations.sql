@@ -59,6 +59,7 @@ CREATE TABLE coordination.conversation_turn (
     answers text,
     prior_state text,
     dropped boolean NOT NULL DEFAULT false,
+    replaced text,
     CONSTRAINT conversation_turn_pkey PRIMARY KEY (conversation_id, number)
 );
 CREATE UNIQUE INDEX ix_conversation_turn_message_id ON coordination.conversation_turn USING btree (message_id, conversation_id);

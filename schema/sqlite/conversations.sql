@@ -56,6 +56,7 @@ CREATE TABLE conversation_turn (
     answers TEXT,
     prior_state TEXT,
     dropped INTEGER NOT NULL DEFAULT 0,
+    replaced TEXT,
     PRIMARY KEY (conversation_id, number)
 );
 CREATE UNIQUE INDEX ix_conversation_turn_message_id ON conversation_turn (message_id, conversation_id);

@@ -32,6 +32,10 @@ public sealed class A_chat_on_servers(A_chat_on_servers.Servers desk, ChatPage p
     public Task Keeps_its_turns_after_a_refused_edit() => chat.Keeps_its_turns_if_an_edit_is_refused_at_an_admission_limit();
 
     [Fact]
+    public Task Keeps_its_turns_after_a_rejected_edit() =>
+        chat.Keeps_its_turns_history_and_state_if_a_host_rejects_their_replacement("edit");
+
+    [Fact]
     public Task Lists_its_A2A_tasks() => new A_general_A2A_client(desk).Lists_its_tasks_by_state_and_page_as_in_section_3_1_4();
 
     [Fact]

@@ -236,6 +236,26 @@ public sealed class A_shop_s_chat(ChatApplication desk, ChatPage page, A_shop_s_
         (await LoadAsync("plain")).Parts.ShouldBe(before.Parts);
     }
 
+    [Theory, InlineData("edit"), InlineData("regenerate")]
+    public async Task Keeps_its_turns_history_and_state_if_a_host_rejects_their_replacement(string revision)
+    {
+        await LoadAsync("plain");
+        await page.DoAsync("send", new { text = "one" });
+        await page.DoAsync("send", new { text = "two" });
+        var before = await page.DoAsync("regenerate");
+
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            await LoadAsync("endless");
+            (await page.DoAsync(revision, new { text = "lost" })).Error.ShouldNotBeNull().ShouldContain("REJECTED");
+            (await LoadAsync("plain")).Parts.ShouldBe(before.Parts);
+        }
+
+        (await page.DoAsync("regenerate")).Parts.ShouldBe(before.Parts);
+        (await page.DoAsync("send", new { text = "history" })).Messages[^1].ShouldBe("assistant: 3[one,two]");
+        (await page.DoAsync("edit", new { text = "history again" })).ShouldBeReadyWith("user: history again", "assistant: 1[] again");
+    }
+
     [Theory, InlineData("operator", true), InlineData("", false)]
     public async Task Names_the_standing_acts_of_a_failed_run_to_staff(string roles, bool isNamed)
     {

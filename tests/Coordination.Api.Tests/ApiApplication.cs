@@ -33,6 +33,9 @@ public abstract class ApiApplication : IAsyncLifetime
 
     protected virtual string Environment => Environments.Production;
 
+    /// <summary>An entry may have this deadline, but the host rejects its runs.</summary>
+    protected static TimeSpan RejectedDeadline => TimeSpan.FromDays(30);
+
     protected virtual string Defaults => TestDefaults.Newest;
 
     /// <summary>Returns a token that <see cref="AddTokens"/> accepts. Roles and tenants are separated by commas.</summary>
@@ -46,7 +49,11 @@ public abstract class ApiApplication : IAsyncLifetime
         builder.Logging.SetMinimumLevel(LogLevel.Error);
         builder.WebHost.UseUrls(Origin);
         builder.Configuration["Coordination:Defaults"] = Defaults;
-        builder.AddCoordination(ChooseStore);
+        builder.AddCoordination(coordination =>
+        {
+            coordination.Runs.MaxDeadline = RejectedDeadline - TimeSpan.FromDays(1);
+            ChooseStore(coordination);
+        });
         Configure(builder);
         App = builder.Build();
         Map(App);

@@ -27,6 +27,7 @@ public class ChatApplication : ApiApplication
             api.Serve(Assistant, agent => Open(agent, "plain").Chat = ("/prompt", "/text"));
             api.Serve(Assistant, ShowAll);
             api.Serve(Assistant, agent => Open(agent, "once"));
+            api.Serve(Assistant, agent => (Open(agent, "endless").Chat, agent.Deadline) = (("/prompt", "/text"), RejectedDeadline));
             api.Serve(Shop.Clerk, agent => Open(agent, "clerk").Messages.Add("note"));
             ServeMore(api);
         });

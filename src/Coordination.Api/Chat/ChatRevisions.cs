@@ -30,7 +30,7 @@ internal sealed partial class ChatRevisions(IUnitOfWorkFactory units)
     )
     {
         var id = ToolConversations.Checked(request.MessageId, "A message's id", 200);
-        if (await LatestAsync(conversation, id, cancellationToken) is not { } turn)
+        if (await FindAsync(conversation, id, cancellationToken) is not { } turn)
             return (id, null);
         var revises =
             request.Regenerates || (request.IsNamed && InputIdentity.Of(JsonElement.Parse(turn.Input)) != InputIdentity.Of(input));
@@ -40,28 +40,35 @@ internal sealed partial class ChatRevisions(IUnitOfWorkFactory units)
                 : (turn.MessageId, null);
         if (id.Length > MaxId)
             throw Kept($"Only a message with an id of up to {MaxId} characters can be regenerated or edited.");
-        var next = $"{id}{Mark}{turn.Number})";
-        // The turn is dropped already if a host has rejected its replacement.
+        var next = $"{id}{Mark}{turn.Latest})";
+        // The turn is dropped already if an earlier one was edited.
         return (
             next,
             turn.IsDropped ? null : work => DropAsync(work, conversation, turn, next, onlyIfLast: !request.IsNamed, cancellationToken)
         );
     }
 
-    private async Task<Turn?> LatestAsync(CallerConversation conversation, string id, CancellationToken cancellationToken)
+    /// <summary>Returns the turn that the chat shows for a message, or else its last one.</summary>
+    private async Task<Turn?> FindAsync(CallerConversation conversation, string id, CancellationToken cancellationToken)
     {
         var (tenant, agentType, key) = conversation.Stored;
-        var first = await FindAsync($"t.message_id = {id}");
+        if (await TurnsAsync($"t.message_id = {id}") is not [var first])
+            return null;
         var prefix = id + Mark;
-        return first is { IsDropped: true } ? await FindAsync($"substr(t.message_id, 1, length({prefix})) = {prefix}") ?? first : first;
+        List<Turn> all =
+        [
+            first,
+            .. await TurnsAsync($"t.number > {first.Number} AND substr(t.message_id, 1, length({prefix})) = {prefix}"),
+        ];
+        return (all.Find(turn => !turn.IsDropped) ?? all[^1]) with { Latest = all[^1].Number };
 
-        async Task<Turn?> FindAsync(Sql condition) =>
-            await units.QueryAsync(
+        Task<IReadOnlyList<Turn>> TurnsAsync(Sql condition) =>
+            units.QueryAsync(
                 $"""
                 SELECT c.id, t.number, t.run_id, t.message_id, t.input, t.dropped
                 FROM coordination.conversation c JOIN coordination.conversation_turn t ON t.conversation_id = c.id
                 WHERE c.tenant = {tenant} AND c.team = '' AND c.agent_type = {agentType} AND c.key = {key} AND {condition}
-                ORDER BY t.number DESC LIMIT 1
+                ORDER BY t.number
                 """,
                 row => new Turn(
                     row.Id("id"),
@@ -72,10 +79,7 @@ internal sealed partial class ChatRevisions(IUnitOfWorkFactory units)
                     row.Bool("dropped")
                 ),
                 cancellationToken
-            )
-                is [var found]
-                ? found
-                : null;
+            );
     }
 
     private async Task DropAsync(
@@ -92,7 +96,8 @@ internal sealed partial class ChatRevisions(IUnitOfWorkFactory units)
         Sql areReplaced = $"conversation_id = {first.ConversationId} AND number >= {first.Number} AND NOT dropped AND message_id <> {next}";
         var turns = await work.QueryAsync(
             $"""
-            SELECT t.run_id, t.status, t.admitted, t.prior_state, r.requester, r.tenant, c.history_from >= {first.Number} AS has_replaced,
+            SELECT t.run_id, t.status, t.admitted, t.number, t.added, t.prior_state, r.requester, r.tenant,
+              c.state, c.history_from >= {first.Number} AS has_replaced,
               c.state_turn = t.number AND t.prior_state IS NULL AS has_lost_state
             FROM coordination.conversation_turn t JOIN coordination.conversation c ON c.id = t.conversation_id
             LEFT JOIN coordination.run r ON r.run_id = t.run_id AND t.admitted WHERE {areReplaced} ORDER BY t.number
@@ -101,7 +106,8 @@ internal sealed partial class ChatRevisions(IUnitOfWorkFactory units)
                 (
                     RunId: row.Id("run_id"),
                     IsAdmitted: row.Bool("admitted"),
-                    PriorState: row.TextOrNull("prior_state"),
+                    Stored: new ReplacedTurns.Turn(row.Int("number"), row.TextOrNull("added"), row.TextOrNull("prior_state")),
+                    State: row.TextOrNull("state"),
                     Fault: row.Text("status") == "open" ? "has not ended. Stop it first"
                     : row.Bool("has_replaced") || row.Bool("has_lost_state") ? "has rewritten the history or the state"
                     : !row.Bool("admitted") ? null
@@ -123,15 +129,8 @@ internal sealed partial class ChatRevisions(IUnitOfWorkFactory units)
                 throw Kept($"The turn {turn.RunId} cannot be replaced, because it {fault}.");
         }
 
-        var state = turns.Select(turn => turn.PriorState).FirstOrDefault(prior => prior is not null);
-        work.Execute(
-            $"""
-            UPDATE coordination.conversation SET active_at = {Sql.Now}, state = NULLIF(COALESCE({state}, state), ''), history_bytes = history_bytes
-              - (SELECT COALESCE(sum(octet_length(added)), 0) FROM coordination.conversation_turn WHERE {areReplaced})
-            WHERE id = {first.ConversationId}
-            """
-        );
-        work.Execute($"UPDATE coordination.conversation_turn SET dropped = TRUE, added = NULL, prior_state = NULL WHERE {areReplaced}");
+        if (turns.Count > 0)
+            new ReplacedTurns([.. turns.Select(turn => turn.Stored)], turns[0].State).Drop(work, first.ConversationId, next);
         work.Execute(
             audit.Line(ToolConversations.Entry(conversation.Caller, conversation.Tool, AuditKind.ConversationRevise, first.RunId))
         );
@@ -142,5 +141,9 @@ internal sealed partial class ChatRevisions(IUnitOfWorkFactory units)
     [GeneratedRegex(@" \(replaces turn \d+\)\z", RegexOptions.None, matchTimeoutMilliseconds: 1_000)]
     private static partial Regex Suffix();
 
-    private sealed record Turn(Guid ConversationId, int Number, Guid RunId, string MessageId, string Input, bool IsDropped);
+    private sealed record Turn(Guid ConversationId, int Number, Guid RunId, string MessageId, string Input, bool IsDropped)
+    {
+        /// <summary>The number of the message's last turn. It is a later one if a host has rejected a replacement, whose id stays taken.</summary>
+        public int Latest { get; init; }
+    }
 }

@@ -93,7 +93,7 @@ internal static class ConversationTurns
         {
             // The write is not buffered, because the run can end in this same transaction.
             await work.QueryAsync(
-                $"UPDATE coordination.conversation_turn SET admitted = TRUE, submission = NULL WHERE run_id = {turn.RunId}",
+                $"UPDATE coordination.conversation_turn SET admitted = TRUE, submission = NULL, replaced = NULL WHERE run_id = {turn.RunId}",
                 _ => 1,
                 token
             );
@@ -197,6 +197,8 @@ internal static class ConversationTurns
     /// <summary>Ends a turn, and returns the run that must be woken, if any.</summary>
     public static async ValueTask<Guid?> EndAsync(IUnitOfWork work, OpenTurn turn, TurnEnd end, CancellationToken cancellationToken)
     {
+        if (end.Status == TurnStatus.Rejected)
+            await ReplacedTurns.RestoreAsync(work, turn, cancellationToken);
         var reply = end.Output is { } output ? await ReplyAsync(work, turn.RunId, output, cancellationToken) : null;
         var adopts = turn.IsCurrent && end.Attempt is not null && end.Attempt == turn.ProposedBy;
         if (adopts)
@@ -209,7 +211,7 @@ internal static class ConversationTurns
             $"""
             UPDATE coordination.conversation_turn
             SET status = {EnumNames.Of(end.Status)}, ended_at = {Sql.Now},
-              reply = {reply}, state = NULL, submission = NULL, added = CASE WHEN {adopts} THEN added ELSE {acts} END
+              reply = {reply}, state = NULL, submission = NULL, replaced = NULL, added = CASE WHEN {adopts} THEN added ELSE {acts} END
             WHERE run_id = {turn.RunId}
             """
         );

@@ -24,6 +24,7 @@ namespace Coordination.Sagas.Runs;
 [JsonSerializable(typeof(RunState))]
 [JsonSerializable(typeof(RunEnding))]
 [JsonSerializable(typeof(RunLocks))]
+[JsonSerializable(typeof(ReplacedTurns))]
 [JsonSerializable(typeof(StepState))]
 [JsonSerializable(typeof(StepContent))]
 [JsonSerializable(typeof(ImmutableArray<StepState>))]

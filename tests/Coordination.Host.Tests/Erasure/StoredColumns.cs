@@ -11,7 +11,7 @@ internal static class StoredColumns
         ballot_rejection: problems
         budget: changed_by
         conversation: key state labels late_notes
-        conversation_turn: message_id added state input reply submission answers prior_state
+        conversation_turn: message_id added state input reply submission answers prior_state replaced
         dead_letter: detail body meta failures settled_because error
         effect: scope args_hash
         effect_journal: tool args_hash args result detail
