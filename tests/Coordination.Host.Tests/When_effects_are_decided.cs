@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Coordination.Contracts;
 using Coordination.Host.CommandLine;
 using Coordination.Persistence;
 using Coordination.Sagas.Erasure;
@@ -14,6 +15,8 @@ namespace Coordination.Host.Tests;
 [Trait("needs", "servers"), Trait("req", "WAL-05")]
 public sealed class When_effects_are_decided(When_effects_are_decided.Post post) : IClassFixture<When_effects_are_decided.Post>
 {
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact, Trait("req", "IDM-01")]
@@ -153,6 +156,64 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
         (await AskAsync($"effects list --run {run} --status notdone --json")).Json.GetArrayLength().ShouldBe(1);
         (await AskAsync($"journal verify {run}")).ExitCode.ShouldBe(ExitCode.Ok);
         await RefusedAsync($"{run} {key} happened", ExitCode.Failed, "is notdone");
+    }
+
+    [Theory]
+    [InlineData("happened", "succeeded", ExitCode.Failed, "Deploy undos for them")]
+    [InlineData("did-not-happen", "notdone", ExitCode.Ok, "has nothing to undo")]
+    public async Task One_that_was_given_up_is_resolved_after_its_run_and_an_undo_is_refused_only_if_it_stands(
+        string verdict,
+        string status,
+        int exitCode,
+        string answer
+    )
+    {
+        var (run, key) = await DoubtAsync();
+        await AskAsync($"effects resolve {run} {key} compensate");
+        await EndAsync(run);
+        await RefusedAsync($"{run} {key} compensate", ExitCode.Failed, "can be resolved as happened or did-not-happen");
+
+        (await AskAsync($"effects resolve {run} {key} {verdict}")).ExitCode.ShouldBe(ExitCode.Ok);
+
+        (await AskAsync($"effects list --run {run} --status {status}")).Out.ShouldContain(key);
+        var undo = await AskAsync($"runs undo {run}");
+        undo.ExitCode.ShouldBe(exitCode, undo.All);
+        undo.All.ShouldContain(answer);
+        if (exitCode == ExitCode.Ok)
+            (await AskAsync($"runs undo {run} --json")).Json.GetProperty("undoing").GetBoolean().ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task What_stands_is_shown_and_an_undo_that_a_later_build_adds_reaches_a_child_run()
+    {
+        var (old, next) = (new Build("pay"), new Build("pay", "book"));
+        Guid run;
+        await using (await post.DeployAsync(old.AddTo))
+        {
+            await Eventually.Until(async () => (await post.Runs.GetAgentTypesAsync(Cancel)).Count == 4, MaxWait, "the agents", Cancel);
+            run = await post.Runs.SubmitAsync(Plan.Named("trip").Step("buy", "buyer", new Letter("eve", 0)), cancellationToken: Cancel);
+            await EndAsync(run);
+
+            var shown = (await AskAsync($"runs show {run}")).Out;
+            shown.ShouldContain("completed, partly undone");
+            shown.ShouldMatch(@"effect +book@1 in step shop of child run \S+ was not compensated");
+            shown.ShouldContain("still stands shop: shared record seats (written, in child run ");
+            shown.ShouldMatch(@"still stands child run \S+, which still runs");
+            shown.ShouldNotContain("pay@1 in step");
+            (await AskAsync($"runs show {run} --json")).Json.GetProperty("otherStandingActs").GetArrayLength().ShouldBe(2);
+            (await AskAsync($"runs undo {run}")).Error.ShouldContain("Deploy undos for them");
+        }
+
+        await using var deployed = await post.DeployAsync(next.AddTo);
+        await Eventually.Until(async () => (await AskAsync($"runs undo {run}")).ExitCode == ExitCode.Ok, MaxWait, "the new undo", Cancel);
+
+        await next.IsUndoing.Task.WaitAsync(MaxWait, Cancel);
+        var repeat = await AskAsync($"runs undo {run}");
+        next.MayReturn.SetResult();
+        repeat.ExitCode.ShouldBe(ExitCode.Ok, repeat.All);
+        repeat.Out.ShouldContain("is already being compensated");
+        await Eventually.Until(async () => await post.Runs.GetAsync(run, Cancel) is { StandingActs.Count: 2 }, MaxWait, "the undo", Cancel);
+        old.Undone.Concat(next.Undone).ShouldBe(["pay", "book"]);
     }
 
     [Theory, Trait("req", "WAL-02")]
@@ -383,11 +444,58 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
             );
     }
 
+    /// <summary>A deployment whose shop has the undos of these effects. That of a booking waits for the test.</summary>
+    private sealed class Build(params string[] undos)
+    {
+        public List<string> Undone { get; } = [];
+        public TaskCompletionSource IsUndoing { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource MayReturn { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void AddTo(IServiceCollection services) => services.AddSingleton(this).AddAgent<Buyer>("buyer").AddAgent<Shop>("shop");
+
+        public void Declare(UndoList undo) =>
+            Array.ForEach(undos, tool => undo.Add(tool, EffectClass.Keyed, (effect, _, _) => UndoAsync(effect.Tool)));
+
+        private Task UndoAsync(string tool)
+        {
+            Undone.Add(tool);
+            return tool == "book" && IsUndoing.TrySetResult() ? MayReturn.Task : Task.CompletedTask;
+        }
+    }
+
+    /// <summary>Fails after one child run has completed, and while another one waits for a person.</summary>
+    private sealed class Buyer(RunClient runs) : IAgent<Letter, Receipt>
+    {
+        public async Task<Receipt> ExecuteAsync(Letter input, AgentContext context, CancellationToken cancellationToken)
+        {
+            var shop = new AgentContract<Letter, Receipt>("shop");
+            await context.CallAsync("shop", shop, input, plan => plan.Compensate().Records("seats"), cancellationToken);
+            await runs.SubmitAsync(shop, input with { To = "nobody" }, cancellationToken: cancellationToken);
+            throw new PermanentFailure("The card was declined.");
+        }
+    }
+
+    private sealed class Shop(Build build) : IAgent<Letter, Receipt>, IUndoingAgent
+    {
+        public void Undo(UndoList undo) => build.Declare(undo);
+
+        public async Task<Receipt> ExecuteAsync(Letter input, AgentContext context, CancellationToken cancellationToken)
+        {
+            if (input.To == "nobody")
+                return await context.AskPersonAsync<Receipt>("receipt", new("Which receipt?"), cancellationToken);
+            await context.Effect("pay", EffectClass.Keyed, input, (_, _) => Task.CompletedTask);
+            await context.Effect("book", EffectClass.Keyed, input, (_, _) => Task.CompletedTask);
+            context.Record<int?>("seats").Set(1);
+            return new Receipt(1);
+        }
+    }
+
     /// <summary>Where mails go, and the process that sends them.</summary>
     public sealed class Post : IAsyncLifetime
     {
         private readonly System.Collections.Concurrent.ConcurrentDictionary<Guid, int> mails = new();
         private IHost? host;
+        private Uri? broker;
 
         public IUnitOfWorkFactory Units => host!.Services.GetRequiredService<IUnitOfWorkFactory>();
 
@@ -419,10 +527,21 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
             await command.ExecuteNonQueryAsync(Cancel);
         }
 
+        /// <summary>Starts a process with further agents.</summary>
+        public async Task<IAsyncDisposable> DeployAsync(Action<IServiceCollection> addAgents)
+        {
+            var builder = Generic.CreateEmptyApplicationBuilder(null);
+            builder.Services.AddCoordination(c => c.UseRabbitMq($"{broker}").UsePostgres(Database));
+            addAgents(builder.Services.AddRunClient());
+            var worker = builder.Build();
+            await worker.StartAsync(Cancel);
+            return new Deployment(worker);
+        }
+
         public async ValueTask InitializeAsync()
         {
             Database = await (await TestServers.Postgres(Cancel)).NewInstallationAsync(Cancel);
-            var broker = await (await TestServers.Rabbit(Cancel)).NewVirtualHostAsync(Cancel);
+            broker = await (await TestServers.Rabbit(Cancel)).NewVirtualHostAsync(Cancel);
             (await Typed.RunAsync("migrate", "--database", Database)).ExitCode.ShouldBe(ExitCode.Ok);
             var builder = Generic.CreateEmptyApplicationBuilder(null);
             builder.Services.AddCoordination(c => c.UseRabbitMq(broker.ToString()).UsePostgres(Database).AddRuns());
@@ -446,6 +565,15 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
                 return;
             await host.StopAsync();
             host.Dispose();
+        }
+    }
+
+    private sealed class Deployment(IHost worker) : IAsyncDisposable
+    {
+        public async ValueTask DisposeAsync()
+        {
+            await worker.StopAsync();
+            worker.Dispose();
         }
     }
 }

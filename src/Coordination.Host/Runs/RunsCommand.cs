@@ -329,7 +329,7 @@ internal static class RunsCommand
                     cancellationToken
                 );
                 var runId = details.Run.RunId;
-                await admin.ActAsync(
+                var operation = await admin.ActAsync(
                     new OperationRequest
                     {
                         Kind = AuditKind.RunUndo,
@@ -340,14 +340,19 @@ internal static class RunsCommand
                     LocalUser.Name,
                     cancellationToken
                 );
+                var outcome = operation.Items[0].Detail;
+                var progress = $"`{PrintedCommand.Of("runs show", runId).Flag("history")}` shows its progress.";
+                var answer = outcome switch
+                {
+                    CompensateRunAction.NothingToUndo => $"Run {runId} has nothing to undo.",
+                    CompensateRunAction.UnderWay => $"Run {runId} is already being compensated. {progress}",
+                    _ when invocation.Arguments.GetValue(byHand) is { } step =>
+                        $"The reversal of step {step} is being recorded. `{PrintedCommand.Of("runs show", runId)}` shows what is left.",
+                    _ => $"Compensation requested. {progress}",
+                };
                 invocation.Output.Show(
-                    new { runId, undoing = true },
-                    _ =>
-                        invocation.Output.Line(
-                            invocation.Arguments.GetValue(byHand) is { } step
-                                ? $"The reversal of step {step} is being recorded. `{PrintedCommand.Of("runs show", runId)}` shows what is left."
-                                : $"Compensation requested. `{PrintedCommand.Of("runs show", runId).Flag("history")}` shows its progress."
-                        )
+                    new { runId, undoing = outcome != CompensateRunAction.NothingToUndo },
+                    _ => invocation.Output.Line(answer)
                 );
                 foreach (
                     var step in details.Steps.Where(step =>

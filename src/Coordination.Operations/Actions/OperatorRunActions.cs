@@ -80,6 +80,12 @@ internal sealed class CancelRunAction(Reads reads, RunClient runs) : OperatorAct
 /// <summary>Compensates the remaining work of a run that ended early.</summary>
 internal sealed class CompensateRunAction(Reads reads, RunClient runs) : OperatorAction
 {
+    /// <summary>The outcome of a request that has found nothing standing.</summary>
+    public const string NothingToUndo = "nothing to undo";
+
+    /// <summary>The outcome of a request that is repeated during the compensation.</summary>
+    public const string UnderWay = "already being compensated";
+
     public override string Kind => AuditKind.RunUndo;
 
     public override async Task<TargetPreview> PreviewAsync(
@@ -94,16 +100,21 @@ internal sealed class CompensateRunAction(Reads reads, RunClient runs) : Operato
         var id = run.RunId;
         if (request.Parameters.ByHand is { } step)
             return await PreviewByHandAsync(run, step, cancellationToken);
-        return new TargetPreview($"{run.Name} {id}", $"/runs/{id}", "compensate its uncompensated steps")
+        var (refusal, needless) = run switch
+        {
+            { ErasedAt: { } at } => (ErasureTime.NoUndo(id, at), null),
+            { IsOver: true } => await WhyNotAsync(run, cancellationToken),
+            _ => ($"Run {id} is {run.Status}. To compensate it, cancel it.", null),
+        };
+        return new TargetPreview(
+            $"{run.Name} {id}",
+            $"/runs/{id}",
+            needless is null ? "compensate its uncompensated steps" : $"start nothing ({needless})"
+        )
         {
             RunId = id,
-            Known = run,
-            Refusal = run.Status switch
-            {
-                _ when run.ErasedAt is { } at => ErasureTime.NoUndo(id, at),
-                _ when run.IsOver => await WhyNotAsync(run, cancellationToken),
-                _ => $"Run {id} is {run.Status}. To compensate it, cancel it.",
-            },
+            Known = needless ?? (object)run,
+            Refusal = refusal,
             Before = Json(new { status = run.Status }),
             After = Json(new { asked = "undo" }),
         };
@@ -117,6 +128,8 @@ internal sealed class CompensateRunAction(Reads reads, RunClient runs) : Operato
         CancellationToken cancellationToken
     )
     {
+        if (look.Known is string needless)
+            return ValueTask.FromResult(needless);
         var run = (TargetRun)look.Known!;
         if (request.Parameters.ByHand is { } step)
         {
@@ -128,27 +141,32 @@ internal sealed class CompensateRunAction(Reads reads, RunClient runs) : Operato
         return ValueTask.FromResult("compensation requested");
     }
 
-    /// <summary>Asks the host's rules whether the request would start anything.</summary>
-    private async Task<string?> WhyNotAsync(TargetRun run, CancellationToken cancellationToken)
+    /// <summary>Asks the host's rules whether the request would start anything. If not, it is refused only if that leaves something standing.</summary>
+    private async Task<(string? Refusal, string? Needless)> WhyNotAsync(TargetRun run, CancellationToken cancellationToken)
     {
         var id = run.RunId;
         if (await new RunFromStep(reads).RowAsync(id, cancellationToken) is not [var row])
-            return TargetRun.None(id).Refusal;
+            return (TargetRun.None(id).Refusal, null);
         var account = await reads.AccountAsync(id, cancellationToken);
         var steps = await reads.QueryAsync(LateUndo.Steps(id), LateUndo.ReadStep, cancellationToken);
         var context = new RunContext(default, Jitter: 0, new RunLimits())
         {
             LateUndos = [.. LateUndo.Of(steps, account).Where(undo => undo.IsAnnounced)],
         };
-        return new RunDecider(row.Load(), context).WhyNotCompensated() switch
-        {
-            null => null,
-            _ when run is { Status: "completed" or "partial", HasUncompensated: false } =>
-                $"Run {id} is {run.Status}, so it cannot be compensated.",
-            var why when account.Standing.Count == 0 || run.HasUncompensated => $"Nothing was started for run {id}: {why}.",
-            var why => $"Nothing was started for run {id}: {why}. `{PrintedCommand.Of("runs show", id)}` lists the effects that stand. "
-                + "Deploy undos for them, or reverse them yourself and record that with --by-hand.",
-        };
+        var state = row.Load();
+        if (new RunDecider(state, context).WhyNotCompensated() is not { } why)
+            return (null, null);
+        if (run is { Status: "completed" or "partial", HasUncompensated: false })
+            return ($"Run {id} is {run.Status}, so it cannot be compensated.", null);
+        if (state.IsActive)
+            return (null, UnderWay);
+        if (!run.HasUncompensated && account.Standing.Count == 0 && !account.RecordsAndChildren.Any())
+            return (null, NothingToUndo);
+        var remedy =
+            account.Standing.Count > 0 && !run.HasUncompensated
+                ? "lists the effects that stand. Deploy undos for them, or reverse them yourself and record that with --by-hand"
+                : "lists what stands";
+        return ($"Nothing was started for run {id}: {why}. `{PrintedCommand.Of("runs show", id)}` {remedy}.", null);
     }
 
     private async Task<TargetPreview> PreviewByHandAsync(TargetRun run, string step, CancellationToken cancellationToken)

@@ -33,6 +33,7 @@ import { CausesTab } from '../run/CausesTab'
 import { ComparePage } from '../run/ComparePage'
 import { RunValue } from '../run/context'
 import { MessagesTab } from '../run/MessagesTab'
+import { RemainingEffects } from '../run/RemainingEffects'
 import { RunPage } from '../run/RunPage'
 import { StateTab } from '../run/StateTab'
 import { StepDetail } from '../run/StepDetail'
@@ -566,6 +567,22 @@ describe('other lists', () => {
 
 const textOf = (markup: string): string => markup.replaceAll(/<[^>]*>/g, ' ').replaceAll(/ +/g, ' ')
 const after = (seconds: number): string => new Date(Date.parse(time) + seconds * 1_000).toISOString()
+
+it('lists the acts that a run has left standing, and offers a reversal by hand for those of a step', () => {
+  const act = { runId, stepId: 'pay', scope: '', inDoubt: false, mayBeReversed: false }
+  const standing = [
+    { ...act, key: 'a', tool: 'wire@1' },
+    { ...act, key: 'b', tool: 'shared record', scope: 'seats' },
+    { ...act, key: 'c', tool: 'work that still runs', runId: ballot, stepId: '' },
+  ]
+  const value = { id: runId, topic: 'run', at: null, setAt: () => {}, moment: null, detail: { ...detail(), standing } }
+  const rows = html(createElement(RunValue, { value }, createElement(RemainingEffects)), []).match(/<li>.*?<\/li>/g) ?? []
+  expect(rows.map(row => textOf(row).trim())).toEqual([
+    'wire@1 in step pay Reversed by hand…',
+    'shared record in step pay: seats Reversed by hand…',
+    'work that still runs in a child run',
+  ])
+})
 
 describe('a suspended run', () => {
   const stop = 'the end of a stop by ana: provider incident'
