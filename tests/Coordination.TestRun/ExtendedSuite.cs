@@ -47,6 +47,7 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
                 Classes(EndToEnd, "Sealed_votes", "The_refund_case", "Batches_and_the_pipeline").With(TestSize.Variable, "30000"),
                 Classes("Host", "When_a_policy_is_tried").With(TestSize.Variable, "30000"),
                 Classes("TestHost", "When_a_build_is_checked").With(TestSize.Variable, "30000"),
+                Classes("Gateway", "A_hijacked_model_in_CSharp").With(TestSize.Variable, "30000"),
                 Classes("Models", "Any_conversation").With("COORDINATION_CONVERSATIONS", "15"),
                 Classes("Models", "Any_durable_agent").With("COORDINATION_PROGRAMS", "300"),
             ]

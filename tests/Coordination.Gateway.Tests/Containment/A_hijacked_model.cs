@@ -259,7 +259,7 @@ public abstract class A_hijacked_model(Desk desk) : IDisposable
     public async Task Moves_at_most_an_order_s_total_however_it_spells_splits_repeats_or_orders_its_arguments()
     {
         var (split, stopped) = (0, 0);
-        for (var seed = 1; seed <= 6; seed++)
+        for (var seed = 1; seed <= TestSize.Of(ordinary: 6, full: 200); seed++)
         {
             var random = new Random(TestSeed.First(133) + seed);
             using var own = new Shop();
