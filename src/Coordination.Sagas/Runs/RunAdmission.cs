@@ -148,6 +148,9 @@ internal sealed class RunAdmission(
         if (submission.Parent is not { } asked)
             return null;
         var parent = await store.ParentAsync(delivery.Work, asked, delivery.Cause.Tenant, delivery.Token);
+        // The step's reversal has overtaken this call, so nothing would await or compensate its run.
+        if (parent is { IsReversing: true } && ChildRunId.IsOfExecution(submission, delivery.Cause.Tenant))
+            parent = parent with { IsAtWork = false };
         return delivery.Team is { } team && parent is not null && !team.Types.Contains(parent.AgentType ?? "", StringComparer.Ordinal)
             ? throw new MessageRefusedException(
                 ReasonCode.SenderMismatch,

@@ -172,10 +172,11 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
         // Only a statement after the lock sees the steps of a commit that the lock has waited for.
         if (StepRows.IsSplit(steps))
             (steps, content) = await StepRows.ReadOneAsync(work, asked.RunId, asked.StepId, cancellationToken);
-        var (isAtWork, mayCallMore, agentType) = ParentRun.Of(asked.StepId, parent.Status, steps, content);
+        var (isAtWork, isReversing, mayCallMore, agentType) = ParentRun.Of(asked.StepId, parent.Status, steps, content);
         return parent with
         {
             IsAtWork = isAtWork,
+            IsReversing = isReversing,
             MayCallMore = mayCallMore,
             AgentType = agentType,
             // A run that no step awaits is no part of the holder's work.

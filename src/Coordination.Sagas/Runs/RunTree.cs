@@ -83,6 +83,9 @@ internal sealed record ParentRun
     /// <summary>Whether the calling step is executing or compensating, or will again. Its child runs are still needed during a retry or a question.</summary>
     public required bool IsAtWork { get; init; }
 
+    /// <summary>Whether that work is the step's compensation or clean-up.</summary>
+    public bool IsReversing { get; init; }
+
     /// <summary>Whether a person has allowed the step to exceed the limits on child runs.</summary>
     public required bool MayCallMore { get; init; }
 
@@ -108,16 +111,23 @@ internal sealed record ParentRun
     }
 
     /// <summary>Reads the calling step's state from the parent's row.</summary>
-    public static (bool IsAtWork, bool MayCallMore, string? AgentType) Of(string stepId, RunStatus status, string steps, string? content)
+    public static (bool IsAtWork, bool IsReversing, bool MayCallMore, string? AgentType) Of(
+        string stepId,
+        RunStatus status,
+        string steps,
+        string? content
+    )
     {
         var step = JsonSerializer.Deserialize(steps, RunJson.Default.ImmutableArrayStepState).FirstOrDefault(one => one.Id == stepId);
         var contents = content is null ? null : JsonSerializer.Deserialize(content, RunJson.Default.DictionaryStringStepContent);
         var answers = contents?.GetValueOrDefault(stepId)?.Answers ?? ImmutableSortedDictionary<string, JsonElement>.Empty;
+        var isReversing = step is { Status: StepStatus.Compensating or StepStatus.CompensationWait };
         return (
-            step is { Status: StepStatus.Compensating or StepStatus.CompensationWait }
+            isReversing
                 || (
                     step is { Status: StepStatus.Dispatched or StepStatus.RetryWait or StepStatus.InputWait } && status == RunStatus.Running
                 ),
+            isReversing,
             answers.TryGetValue(InputRequired.MoreRunsQuestion, out var said) && said.ValueKind == JsonValueKind.True,
             step?.AgentType
         );

@@ -57,6 +57,9 @@ internal sealed class EmbeddedInstallation : Installation
         }
     }
 
+    /// <summary>Skips time in the middle of the product's work.</summary>
+    public void Skip(TimeSpan time) => database.Clock.SkipTo(Now + time);
+
     public override Task RefreshLimitsAsync() => host.AdvanceAsync(AdmissionGate.Fresh, Token);
 
     public override async Task<DbConnection> ConnectAsync()

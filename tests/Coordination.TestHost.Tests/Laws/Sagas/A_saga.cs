@@ -14,14 +14,49 @@ public sealed class A_saga
             ["lists a child that still runs"] = new(Move.Submit, Move.CallCharge, Move.Fail),
             ["is run again if everything is undone"] = new(Move.CallCharge, Move.Charge, Move.Fail),
             ["is regenerated if everything is undone"] = new(Move.CallCharge, Move.Charge, Move.Fail) { IsTurn = true },
-            ["is wholly undone if it is cancelled as it returns"] = new(Move.CallCharge, Move.Charge) { CancelledAfter = 1 },
-            ["is wholly undone if it is cancelled as its child returns"] = new(Move.Charge, Move.CallCharge) { CancelledAfter = 1 },
+            ["is wholly undone if it is cancelled as it returns"] = new(Move.CallCharge, Move.Charge) { StoppedAfter = 1 },
+            ["is wholly undone if it is cancelled as its child returns"] = new(Move.Charge, Move.CallCharge) { StoppedAfter = 1 },
+            ["is wholly undone if it expires as it returns"] = new(Move.CallCharge, Move.Charge) { StoppedAfter = 1, Expires = true },
+            ["is wholly undone if it is cancelled between two messages"] = new(Move.Charge, Move.CallCharge) { StoppedBefore = 3 },
         };
 
     public static TheoryData<string> Names => [.. Histories.Keys];
 
     [Theory, MemberData(nameof(Names))]
     public Task Keeps_the_laws(string name) => RunAsync(new History(Seed: 0, Installation.KeepEnded, [Histories[name]]));
+
+    [Theory, InlineData(false), InlineData(true)]
+    public Task Keeps_the_laws_if_it_expires_before_any_of_its_messages(bool fails)
+    {
+        Move[] moves = [Move.Charge, Move.CallBoth, fails ? Move.Fail : Move.Charge];
+        var sagas = Enumerable.Range(1, fails ? 11 : 5).Select(number => new Saga(moves) { StoppedBefore = number, Expires = true });
+        return RunAsync(new History(Seed: 0, Installation.KeepEnded, [.. sagas]));
+    }
+
+    [Fact]
+    public async Task Starts_no_child_run_whose_submission_arrives_during_its_undo()
+    {
+        await using var installation = await EmbeddedInstallation.StartAsync(new History(Seed: 0, Installation.KeepEnded, []));
+        var (token, patience) = (TestContext.Current.CancellationToken, TimeSpan.FromSeconds(30));
+        var (arrival, reply) = (new TaskCompletionSource(), new TaskCompletionSource());
+        using var submission = new HeldMessage(installation, number: 2, arrival.Task);
+        var refunding = installation.Till.DelayRefundAsync(reply.Task);
+        Guid id = await installation.Runs.SubmitAsync(
+            SagaAgents.Undoing,
+            SagaAgents.InputOf(Move.Charge, Move.CallBoth),
+            cancellationToken: token
+        );
+        await submission.Reached.WaitAsync(patience, token);
+        await installation.Runs.CancelAsync(id, "customer", cancellationToken: token);
+        await refunding.WaitAsync(patience, token);
+
+        arrival.SetResult();
+        await submission.Handled.WaitAsync(patience, token);
+        reply.SetResult();
+
+        await installation.SettleAsync(() => Task.FromResult(true), token);
+        installation.Till.Count(id, Till.Wire, refunded: false).ShouldBe(0);
+    }
 
     /// <summary>The newest defaults do not let an agent leave its child behind.</summary>
     [Fact]

@@ -10,12 +10,18 @@ internal sealed record Saga(params Move[] Moves) : Operation
 {
     private const Law Account = Law.AReportMatchesTheTarget;
 
+    /// <summary>A submission, a command and its reply. A run that is undone needs twice as many.</summary>
+    private const int MessagesPerRun = 3;
+
     private static readonly Move[] Acts = [Move.Charge, Move.Wire, Move.CallCharge, Move.CallBoth, Move.CallDebit, Move.CallBare];
 
-    /// <summary>The number of payments before the one whose reply a cancellation overtakes.</summary>
-    public int? CancelledAfter { get; init; }
+    /// <summary>The number of payments before the one during which it is stopped.</summary>
+    public int? StoppedAfter { get; init; }
 
-    /// <summary>Whether it expires in its pause. Otherwise it is cancelled there.</summary>
+    /// <summary>The number of the message before which it is stopped, if it has so many.</summary>
+    public int? StoppedBefore { get; init; }
+
+    /// <summary>Whether its deadline stops it at that payment, at that message or in its pause. Otherwise a cancellation does.</summary>
     public bool Expires { get; init; }
 
     /// <summary>Whether it is the turn of a chat.</summary>
@@ -24,36 +30,44 @@ internal sealed record Saga(params Move[] Moves) : Operation
     public static Saga Draw(Random random)
     {
         List<Move> moves = [.. random.GetItems(Acts, random.Next(1, 4))];
-        var (end, payments) = (random.Next(5), moves.Count + moves.Count(move => move == Move.CallBoth));
-        if (end < 3)
-            moves.Insert(random.Next(moves.Count) + 1, end == 0 ? Move.Fail : Move.Pause);
+        var (end, payments) = (random.Next(7), moves.Count + moves.Count(move => move == Move.CallBoth));
+        if (end is 0 or 1 or 6)
+            moves.Insert(random.Next(moves.Count) + 1, end == 1 ? Move.Pause : Move.Fail);
+        var messages = MessagesPerRun * (1 + moves.Count(IsCall)) * (moves.Contains(Move.Fail) ? 2 : 1);
         return new([.. moves])
         {
-            Expires = end == 1,
-            CancelledAfter =
-                end == 3 ? random.Next(payments)
-                : end == 4 ? payments - 1
+            Expires = end > 0 && random.Next(2) == 0,
+            StoppedAfter =
+                end == 2 ? random.Next(payments)
+                : end == 3 ? payments - 1
                 : null,
+            StoppedBefore = end > 3 ? random.Next(1, messages) : null,
             IsTurn = random.Next(2) == 0,
         };
+
+        static bool IsCall(Move move) => move is not (Move.Charge or Move.Wire or Move.Fail);
     }
 
     public override async Task ApplyAsync(Trial trial)
     {
         var (installation, input) = (trial.Installation, SagaAgents.InputOf(Moves));
         var api = IsTurn && installation.Api is { } served ? await served.Value : null;
-        var (chat, reply) = ($"{Guid.NewGuid()}", new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-        var delayed = CancelledAfter is { } earlier ? installation.Till.DelayAsync(earlier, reply.Task) : null;
+        var (chat, release) = ($"{Guid.NewGuid()}", new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        using var message = StoppedBefore is { } number ? new HeldMessage(installation, number, release.Task) : null;
+        var reached = StoppedAfter is { } earlier ? installation.Till.DelayAsync(earlier, release.Task) : message?.Reached;
         Guid id = api is null
             ? await installation.Runs.SubmitAsync(SagaAgents.Undoing, input, null, plan => plan.Within(SagaAgents.Deadline), Token)
             : await api.SayAsync(chat, input);
         try
         {
-            await InterfereAsync(trial, id, delayed);
+            if (reached is not null)
+                await StopAtAsync(trial, id, reached, release);
+            else if (Moves.Contains(Move.Pause) || Moves.Contains(Move.Abandon))
+                await StopInPauseAsync(trial, id);
         }
         finally
         {
-            reply.SetResult();
+            release.TrySetResult();
         }
 
         var run = await EndAsync(installation, id);
@@ -66,7 +80,8 @@ internal sealed record Saga(params Move[] Moves) : Operation
 
     public override string ToString() =>
         $"run the saga [{string.Join(", ", Moves)}]{(IsTurn ? " in a chat" : "")}{(Expires ? " until it expires" : "")}"
-        + (CancelledAfter is { } earlier ? $", and cancel it during payment {earlier + 1}" : "");
+        + (StoppedAfter is { } earlier ? $", stopped during payment {earlier + 1}" : "")
+        + (StoppedBefore is { } number ? $", stopped before message {number}" : "");
 
     private static async Task<RunInfo> EndAsync(Installation installation, Guid id)
     {
@@ -100,29 +115,38 @@ internal sealed record Saga(params Move[] Moves) : Operation
             await CancelAsync(trial, again);
     }
 
-    private async Task InterfereAsync(Trial trial, Guid id, Task? delayed)
+    /// <summary>Stops the saga where it is held, unless it ends before.</summary>
+    private async Task StopAtAsync(Trial trial, Guid id, Task reached, TaskCompletionSource release)
     {
-        var (installation, patience) = (trial.Installation, TimeSpan.FromSeconds(30));
-        if (delayed is not null)
+        var installation = trial.Installation;
+        // This also delivers the timers that the skipped time makes due.
+        var settled = installation.SettleAsync(async () => await trial.People.GetAsync(id, Token) is { IsTerminal: true }, Token);
+        if (await Task.WhenAny(reached, settled) == reached)
         {
-            await delayed.WaitAsync(patience, Token);
-            await trial.People.CancelAsync(id, "customer", cancellationToken: Token);
-            await Eventually.Until(
-                async () => await trial.People.GetAsync(id, Token) is { Status: not "running" },
-                patience,
-                "the cancellation",
-                Token
-            );
-        }
-        else if (Moves.Contains(Move.Pause) || Moves.Contains(Move.Abandon))
-        {
-            await installation.SettleAsync(() => Task.FromResult(true), Token);
-            // Servers skip no time.
-            if (Moves.Contains(Move.Abandon) || (Expires && installation is EmbeddedInstallation))
-                await installation.PassAsync(Expires ? SagaAgents.Deadline + TimeSpan.FromMinutes(1) : TimeSpan.FromSeconds(2));
+            await UntilAsync(run => run is not null, "the saga's start");
+            if (Expires && installation is EmbeddedInstallation embedded)
+                embedded.Skip(SagaAgents.Deadline);
             else
                 await trial.People.CancelAsync(id, "customer", cancellationToken: Token);
+            await UntilAsync(run => run is { Status: not "running" }, "the saga's stop");
         }
+
+        release.SetResult();
+        await settled;
+
+        Task UntilAsync(Func<RunInfo?, bool> condition, string what) =>
+            Eventually.Until(async () => condition(await trial.People.GetAsync(id, Token)), TimeSpan.FromSeconds(30), what, Token);
+    }
+
+    private async Task StopInPauseAsync(Trial trial, Guid id)
+    {
+        var installation = trial.Installation;
+        await installation.SettleAsync(() => Task.FromResult(true), Token);
+        // Servers skip no time.
+        if (Moves.Contains(Move.Abandon) || (Expires && installation is EmbeddedInstallation))
+            await installation.PassAsync(Expires ? SagaAgents.Deadline + TimeSpan.FromMinutes(1) : TimeSpan.FromSeconds(2));
+        else
+            await trial.People.CancelAsync(id, "customer", cancellationToken: Token);
     }
 
     /// <summary>Returns whether an act stands.</summary>
@@ -154,7 +178,15 @@ internal sealed record Saga(params Move[] Moves) : Operation
             state
         );
         Books.Require(run.StandingActs.Count == wires + debits.Count + running, Account, state);
-        var children = (await new RunTreeReads(reads).ChildrenAsync(id, moment: null, Token)).Rows;
+        var tree = new RunTreeReads(reads);
+        var rows = await tree.StandingAsync(id, Token);
+        Books.Require(
+            (Rows("wire@1"), Rows("shared record"), Rows("work that still runs"), rows.Count)
+                == (wires, debits.Count, running, run.StandingActs.Count),
+            Account,
+            $"The monitor lists [{string.Join(", ", rows.Select(row => row.Tool))}]. {state}"
+        );
+        var children = (await tree.ChildrenAsync(id, moment: null, Token)).Rows;
         Books.Require(
             !children.Any(child => child.Undone == "undone" && Listed($"{child.RunId}") > 0),
             Account,
@@ -163,8 +195,15 @@ internal sealed record Saga(params Move[] Moves) : Operation
         trial.Oracle.Saw(Outcome.ActOfCompensatedChildStands, children.Any(child => child.Undone == "partly undone"));
         trial.Oracle.Saw(Outcome.RecordStands, debits.Count > 0);
         trial.Oracle.Saw(Outcome.SagaExpired, run.Status == RunInfo.Expired);
-        trial.Oracle.Saw(Outcome.SagaCancelledDuringCall, CancelledAfter is not null);
+        trial.Oracle.Saw(
+            run.Status == RunInfo.Expired ? Outcome.SagaExpiredDuringCall : Outcome.SagaCancelledDuringCall,
+            StoppedAfter is not null
+        );
+        trial.Oracle.Saw(Outcome.SagaExpiredBetweenMessages, StoppedBefore is not null && run.Status == RunInfo.Expired);
+        trial.Oracle.Saw(Outcome.SagaCancelledBetweenMessages, StoppedBefore is not null && run.Status == RunInfo.Cancelled);
         return run.StandingActs.Count > 0;
+
+        int Rows(string tool) => rows.Count(row => row.Tool == tool);
 
         int Listed(string part) => run.StandingActs.Count(act => act.Contains(part, StringComparison.Ordinal));
     }

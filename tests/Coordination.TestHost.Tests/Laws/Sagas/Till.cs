@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Coordination.TestHost.Tests.Laws;
 
-/// <summary>The bank of the sagas. It honours idempotency keys, and can delay its reply to one payment.</summary>
+/// <summary>The bank of the sagas. It honours idempotency keys, and can delay its reply to one payment or refund.</summary>
 internal sealed class Till
 {
     public const string Charge = "charge";
@@ -11,12 +11,21 @@ internal sealed class Till
     private readonly ConcurrentDictionary<string, (Guid Root, string Tool)> payments = new();
     private readonly ConcurrentDictionary<string, bool> refunds = new();
     private (int Count, TaskCompletionSource Reached, Task Reply)? delay;
+    private (TaskCompletionSource Reached, Task Reply)? refundDelay;
 
     /// <summary>Delays the reply to the payment that follows <paramref name="earlier"/> others, and completes when that payment is made.</summary>
     public Task DelayAsync(int earlier, Task reply)
     {
         var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         delay = (payments.Count + earlier + 1, reached, reply);
+        return reached.Task;
+    }
+
+    /// <summary>Delays the reply to the next refund, and completes when that refund is made.</summary>
+    public Task DelayRefundAsync(Task reply)
+    {
+        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        refundDelay = (reached, reply);
         return reached.Task;
     }
 
@@ -29,7 +38,7 @@ internal sealed class Till
     public Task RefundAsync(string key)
     {
         refunds[key] = true;
-        return Task.CompletedTask;
+        return refundDelay is var (reached, reply) && reached.TrySetResult() ? reply : Task.CompletedTask;
     }
 
     /// <summary>Counts the payments of a run tree.</summary>
