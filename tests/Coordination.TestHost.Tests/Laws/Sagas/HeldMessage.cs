@@ -1,6 +1,6 @@
 using Coordination.Contracts;
+using Coordination.Persistence;
 using MassTransit;
-using MassTransit.Transports;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.TestHost.Tests.Laws;
@@ -22,7 +22,7 @@ internal sealed class HeldMessage : IReceiveObserver, IDisposable
     public HeldMessage(Installation installation, int number, Task release)
     {
         (this.number, this.release) = (number, release);
-        connection = installation.Operator.GetRequiredService<IBusInstance>().Bus.ConnectReceiveObserver(this);
+        connection = installation.Operator.GetRequiredService<OwnBus>().Instance.Bus.ConnectReceiveObserver(this);
     }
 
     public Task Reached => reached.Task;
