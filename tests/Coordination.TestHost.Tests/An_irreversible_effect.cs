@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Testing;
 using Coordination.Workers;
@@ -80,6 +81,116 @@ public sealed class An_irreversible_effect : IDisposable
         (again.Status, spooled).ShouldBe(("rejected", 1));
     }
 
+    [Theory]
+    [InlineData("declined effect")]
+    [InlineData("failed child")]
+    [InlineData("unreadable output")]
+    [InlineData("reused name")]
+    [InlineData("refused event")]
+    public async Task Is_in_doubt_after_the_failure_of_a_nested_call(string failure)
+    {
+        await using var test = await StartAsync(async context =>
+        {
+            try
+            {
+                await SpoolAsync(context, () => FailAsync(context, failure));
+            }
+            catch (EffectFailure)
+            {
+                await SpoolAsync(context, () => Task.CompletedTask);
+            }
+        });
+        var run = await SubmitAsync(test);
+        await test.AdvanceAsync(TimeSpan.FromMinutes(2), Token);
+
+        spooled.ShouldBe(1);
+        (await QuestionAsync(test, run)).Question.ShouldStartWith("Did mail@1 happen");
+    }
+
+    [Fact]
+    public async Task Can_declare_a_failure_after_a_nested_call()
+    {
+        await using var test = await StartAsync(context =>
+            SpoolAsync(
+                context,
+                async () =>
+                {
+                    await context.CallAsync("look", Clerk.Contract, new Letter(), Token);
+                    throw new PermanentFailure("There is no such address.");
+                }
+            )
+        );
+
+        var run = await test.RunToEndAsync(await SubmitAsync(test), Token);
+
+        run.Status.ShouldBe("failed");
+        run.StandingActs.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Is_in_doubt_after_a_question_inside_its_function()
+    {
+        await using var test = await StartAsync(SpoolAndAskAsync);
+        var run = await SubmitAsync(test);
+        await test.AnswerAsync(run, "go", true, Token);
+        await test.AdvanceAsync(TimeSpan.FromMinutes(2), Token);
+
+        spooled.ShouldBe(1);
+        var question = await QuestionAsync(test, run);
+        question.Question.ShouldContain("Wait before or after the effect");
+
+        await test.AnswerAsync(run, question.QuestionId, new { verdict = "did-not-happen" }, Token);
+        ((await test.RunToEndAsync(run, Token)).Status, spooled).ShouldBe(("completed", 2));
+    }
+
+    [Fact]
+    public async Task Is_called_again_after_that_question_under_older_defaults()
+    {
+        await using var test = await StartAsync(SpoolAndAskAsync, defaults: "0.6");
+        var run = await SubmitAsync(test);
+
+        await test.AnswerAsync(run, "go", true, Token);
+
+        ((await test.RunToEndAsync(run, Token)).Status, spooled).ShouldBe(("completed", 2));
+    }
+
+    private Task SpoolAndAskAsync(AgentContext context) => SpoolAsync(context, () => context.AskPersonAsync<bool>("go", new("Go on?"), Token));
+
+    private static async Task FailAsync(AgentContext context, string failure)
+    {
+        switch (failure)
+        {
+            case "declined effect":
+                await context.Effect("log", EffectClass.Keyed, new Letter(), (_, _) => throw new PermanentFailure("The log is full."));
+                break;
+            case "failed child":
+                await context.CallAsync("copy", Clerk.Contract, new Letter("nobody"), Token);
+                break;
+            case "unreadable output":
+                await context.CallAsync<Letter>("copy", "clerk", new Letter(), Token);
+                break;
+            case "reused name":
+                await context.CallAsync("copy", Clerk.Contract, new Letter(), Token);
+                await context.CallAsync("copy", Clerk.Contract, new Letter("bob"), Token);
+                break;
+            default:
+                context.Emit("no name", JsonSerializer.SerializeToElement(new Letter()));
+                break;
+        }
+    }
+
+    private Task SpoolAsync(AgentContext context, Func<Task> then) =>
+        context.Effect(
+            "mail",
+            EffectClass.Irreversible,
+            new Letter(),
+            (_, _) =>
+            {
+                spooled++;
+                return then();
+            }
+        );
+
     private static async Task<OpenQuestion> QuestionAsync(CoordinationTestHost test, Guid run)
     {
         await test.AdvanceAsync(TimeSpan.FromMinutes(2), Token);
@@ -91,7 +202,7 @@ public sealed class An_irreversible_effect : IDisposable
 
     private static Task<CoordinationTestHost> StartAsync(Func<AgentContext, Task> work, string defaults = TestDefaults.Newest) =>
         CoordinationTestHost.StartAsync(
-            coordination => coordination.Services.AddSingleton(work).AddAgent<Mailer>(Contract),
+            coordination => coordination.Services.AddSingleton(work).AddAgent<Mailer>(Contract).AddAgent<Clerk>(Clerk.Contract),
             new() { Defaults = defaults },
             Token
         );
@@ -111,6 +222,14 @@ public sealed class An_irreversible_effect : IDisposable
         );
 
     private sealed record Letter(string To = "ada");
+
+    private sealed class Clerk : IAgent<Letter, bool>
+    {
+        public static readonly AgentContract<Letter, bool> Contract = new("clerk");
+
+        public Task<bool> ExecuteAsync(Letter input, AgentContext context, CancellationToken cancellationToken) =>
+            input.To == "nobody" ? throw new PermanentFailure("There is no such address.") : Task.FromResult(true);
+    }
 
     private sealed class Mailer(Func<AgentContext, Task> work) : IAgent<Letter, bool>
     {

@@ -272,10 +272,10 @@ public abstract partial class AgentContext
         var output =
             run.Outputs.Count == 1
                 ? run.Outputs.Values.First()
-                : throw new PermanentFailure($"Child run '{name}' has no single output.", ReasonCode.ContractInvalid);
+                : throw EffectScope.Nested(new PermanentFailure($"Child run '{name}' has no single output.", ReasonCode.ContractInvalid));
         if (!AgentValue.TryRead<T>(output, $"runs.{name}", ReadRules.Tolerant, out var value, out var problem))
         {
-            throw problem!;
+            throw EffectScope.Nested(problem!);
         }
 
         if (MemberMatch.Renaming(output, typeof(T)) is { } notice)

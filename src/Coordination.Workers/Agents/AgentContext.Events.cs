@@ -53,7 +53,7 @@ public abstract partial class AgentContext
             : nameFault ?? SessionIfAny?.Policy.EmitFault ?? EventRules.Fault([.. Events, emitted]) ?? loss();
         if (fault is not null)
         {
-            throw new PermanentFailure($"{name} was not emitted: {fault}.", ReasonCode.ContractInvalid);
+            throw EffectScope.Nested(new PermanentFailure($"{name} was not emitted: {fault}.", ReasonCode.ContractInvalid));
         }
 
         if (SessionIfAny is { } session)

@@ -28,7 +28,7 @@ public sealed class SharedRecord<T>
     private T? Read(JsonElement? stored) =>
         stored is not { ValueKind: not JsonValueKind.Null } json ? default
         : AgentValue.TryRead<T>(json, $"records.{Name}", ReadRules.Tolerant, out var value, out var problem) ? value
-        : throw problem!;
+        : throw EffectScope.Nested(problem!);
 
     /// <summary>
     /// Sets the value. The host stores it when it accepts the step's result; if the attempt fails or is suspended, nothing is stored. Stored members that
@@ -44,10 +44,10 @@ public sealed class SharedRecord<T>
         var json = StoredValue.Write(value, $"The stored {typeof(T).Name}", records.WarnOrRefuse);
         if (!records.TakesNul && FaultyMember.WithNul(json).FirstOrDefault() is { } pointer)
         {
-            throw new PermanentFailure(
+            throw EffectScope.Nested(new PermanentFailure(
                 $"The record was not changed: {new ValueLoss(LossKind.Changed, pointer, typeof(T)).Phrase} contains U+0000, which no message can carry.",
                 Contracts.ReasonCode.ContractInvalid
-            );
+            ));
         }
 
         records.Change(

@@ -117,7 +117,7 @@ internal sealed class StepRecords(IReadOnlyDictionary<string, RecordValue>? rece
 
     private JsonElement Checked(string name, JsonElement value) =>
         RecordTable.Fault(stored.Keys.Select(one => (one, one == name ? value : Latest(one)))) is { } fault
-            ? throw new PermanentFailure($"The record was not changed: {fault}.", ReasonCode.ContractInvalid)
+            ? throw EffectScope.Nested(new PermanentFailure($"The record was not changed: {fault}.", ReasonCode.ContractInvalid))
             : value;
 
     private JsonElement? Changed(string name) => changed.TryGetValue(name, out var value) ? value : Parse(LastChange(name));
@@ -132,9 +132,9 @@ internal sealed class StepRecords(IReadOnlyDictionary<string, RecordValue>? rece
 
     private RecordValue Stored(string name) =>
         stored.GetValueOrDefault(name)
-        ?? throw new PermanentFailure(
+        ?? throw EffectScope.Nested(new PermanentFailure(
             $"The plan does not name the record {LockNames.Quoted(name)} for this step: add it to the step's records. "
                 + (stored.Count == 0 ? "The step has none." : $"The step has {string.Join(", ", stored.Keys.Select(LockNames.Quoted))}."),
             ReasonCode.ContractInvalid
-        );
+        ));
 }

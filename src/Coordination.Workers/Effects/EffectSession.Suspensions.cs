@@ -46,6 +46,7 @@ internal sealed partial class EffectSession
         }
         catch (Exception error)
         {
+            EffectScope.Nested(error);
             Scheduler.AsyncVoid.Throwing(error);
             Suspension.ThrowIfCancellation(error);
             throw;

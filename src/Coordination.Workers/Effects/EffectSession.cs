@@ -165,7 +165,7 @@ internal sealed partial class EffectSession
             // An agent that caught the refusal of a value would take a path that it never takes without Coordination.
             var endsStep =
                 problem.Loss is not null && Defaults.RefusesHiddenState && EffectScope.Current is null && Scheduler.Current.Call is null;
-            throw endsStep ? Suspension.Raise(refusal) : refusal;
+            throw endsStep ? Suspension.Raise(refusal) : EffectScope.Nested(refusal);
         }
 
         Warn(problem.Text);

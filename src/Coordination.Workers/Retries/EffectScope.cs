@@ -12,6 +12,7 @@ internal sealed class EffectScope
     private readonly Lock gate = new();
     private readonly Dictionary<string, FailedRequest> failed = new(StringComparer.Ordinal);
     private readonly List<string> written = [];
+    private readonly List<Exception> nestedErrors = [];
     private TimeSpan? retryAfter;
     private HttpStatusCode? status;
     private Exception? suspendedBy;
@@ -122,6 +123,30 @@ internal sealed class EffectScope
         lock (gate)
         {
             Spent = (Spent ?? default).Plus(amount);
+        }
+    }
+
+    /// <summary>Notes an error that the library gives the current call's function, so that it does not count as that function's own. Returns it.</summary>
+    public static T Nested<T>(T error)
+        where T : Exception
+    {
+        if (Current is { } scope)
+        {
+            lock (scope.gate)
+            {
+                scope.nestedErrors.Add(error);
+            }
+        }
+
+        return error;
+    }
+
+    /// <summary>Whether the library has given the function this error.</summary>
+    public bool HasReceived(Exception error)
+    {
+        lock (gate)
+        {
+            return nestedErrors.Contains(error);
         }
     }
 

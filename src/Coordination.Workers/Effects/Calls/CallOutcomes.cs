@@ -6,6 +6,8 @@ namespace Coordination.Workers;
 /// <summary>Records how a call ended: with a result, with an error, or by a suspension inside it.</summary>
 internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal, EffectLedger ledger, StepFailures failures)
 {
+    private const string SuspendedInside = "The step was suspended inside the call.";
+
     private readonly NestedFailures nestedFailures = new(ledger, failures);
 
     public async Task SucceededAsync<T>(PlannedCall call, EffectScope scope, T result, CallNotes<T>? notes, long started)
@@ -74,9 +76,13 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         // An author who asks a person or awaits a wait inside a call knows that it runs again. A stop or an effect in doubt can suspend any nested call.
         var isAuthorsWait = signal is SuspendSignal { Wait.IsAwaited: true } or InputRequiredException { IsFromAgent: true };
         var hasNotActed = escaped && isAuthorsWait && !scope.HasWritten && !ledger.Find(intent.Key)!.MayHaveHappened;
-        if (intent.IsKept ? hasNotActed : intent.IsAnnounced)
+        if (isAuthorsWait && CallEvidence.MustDeclare(intent.Tool, scope, journal.Defaults))
         {
-            var outcome = journal.Outcome(intent, EffectStatus.NotDone) with { Detail = "The step was suspended inside the call." };
+            await ledger.SettleAsync(intent, journal.Outcome(intent, EffectStatus.Unknown) with { Detail = SuspendedInside + " Wait before or after the effect." });
+        }
+        else if (intent.IsKept ? hasNotActed : intent.IsAnnounced)
+        {
+            var outcome = journal.Outcome(intent, EffectStatus.NotDone) with { Detail = SuspendedInside };
             await ledger.SettleAsync(intent, outcome);
         }
     }
@@ -92,14 +98,16 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         }
 
         var state = ledger.Find(intent.Key)!;
-        var nested = nestedFailures.Judge(intent.Tool, scope, error, verdict);
+        var nested = nestedFailures.Judge(intent.Tool, scope, error, verdict, journal.Defaults);
         var mayHaveHappened = state.MayHaveHappened && nested is not { Certain: true };
         verdict = nested ?? (intent.Model is null ? CallEvidence.Weigh(verdict, error, intent.Tool, scope, journal.Defaults) : verdict);
         // Neither a stopped attempt nor a nested effect's failure says anything about this backend.
         var isOwn = !cancellationToken.IsCancellationRequested && !intent.Cancellation.IsCancellationRequested && nested is null;
         var isExcused =
             call.Permit?.Failed(isOwn ? verdict : null, settings.Time.GetElapsedTime(started)) is true && !intent.Tool.FailsFast;
-        if (InterruptedBy(intent, cancellationToken) is { } token)
+        // An interrupted call that has certainly failed is made again, which an undeclared refusal does not permit.
+        var isUndeclared = nested is null && CallEvidence.NeedsDeclaration(error, intent.Tool, scope, journal.Defaults);
+        if (!(isUndeclared && verdict.Certain) && InterruptedBy(intent, cancellationToken) is { } token)
         {
             var notDone = (verdict.Certain && !mayHaveHappened) || intent.Tool.Class == EffectClass.Pure;
             var cause = verdict with { Code = ReasonCode.Cancelled, Detail = JournalKind.Interrupted };
@@ -147,7 +155,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         var recorded = isRecorded ? CallEvidence.Record(verdict, error, intent.Tool, scope) : null;
         if (recorded is not null && nested is null)
         {
-            recorded = recorded with { IsUndeclared = CallEvidence.NeedsDeclaration(error, intent.Tool, scope, journal.Defaults) };
+            recorded = recorded with { IsUndeclared = isUndeclared };
         }
 
         await RecordAsync(

@@ -24,7 +24,11 @@ internal static class CallEvidence
 
     /// <summary>Whether only the function could say that the call may be made again, and has not.</summary>
     public static bool NeedsDeclaration(Exception error, EffectTool tool, EffectScope scope, ReleaseDefaults defaults) =>
-        defaults.RepeatsOnlyDeclaredFailures && tool.Class == EffectClass.Irreversible && !scope.RollsBack && !IsDeclared(error);
+        MustDeclare(tool, scope, defaults) && !IsDeclared(error);
+
+    /// <summary>Whether nothing but the function's own word proves that it has not acted.</summary>
+    public static bool MustDeclare(EffectTool tool, EffectScope scope, ReleaseDefaults defaults) =>
+        defaults.RepeatsOnlyDeclaredFailures && tool.Class == EffectClass.Irreversible && !scope.RollsBack;
 
     private static CallVerdict WeighRequests(
         CallVerdict verdict,

@@ -20,10 +20,15 @@ internal sealed class NestedFailures(EffectLedger ledger, StepFailures failures)
     /// <param name="scope">The call.</param>
     /// <param name="error">The exception that it has thrown.</param>
     /// <param name="own">What the exception alone says.</param>
-    public CallVerdict? Judge(EffectTool tool, EffectScope scope, Exception error, CallVerdict own)
+    /// <param name="defaults">The step's defaults.</param>
+    public CallVerdict? Judge(EffectTool tool, EffectScope scope, Exception error, CallVerdict own, ReleaseDefaults defaults)
     {
         var (undeclared, causes) = (failures.TakeInside(scope), CausesOf(error));
-        var nested = causes.FindAll(IsNested);
+        var mustDeclare = CallEvidence.MustDeclare(tool, scope, defaults);
+        // The library refuses a nested request with the exceptions by which a function declares that it has executed nothing.
+        var nested = causes.FindAll(cause =>
+            IsNested(cause) || (mustDeclare && cause is PermanentFailure or TransientFailure && scope.HasReceived(cause))
+        );
         if (nested.Count == 0 && own is { Certain: false, Retryable: false } && tool.Class != EffectClass.Pure)
         {
             // The function has caught the failure, and has thrown an exception that does not refer to it.
@@ -52,7 +57,7 @@ internal sealed class NestedFailures(EffectLedger ledger, StepFailures failures)
                     Certain = true,
                     Detail = detail,
                 }
-            : nested.TrueForAll(one => one is EffectFailure { Retryable: true }) ? verdict
+            : nested.TrueForAll(one => one is EffectFailure { Retryable: true }) ? verdict with { Certain = verdict.Certain && !mustDeclare }
             : new(
                 Certain: false,
                 Retryable: false,
