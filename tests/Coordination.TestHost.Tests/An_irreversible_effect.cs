@@ -154,7 +154,8 @@ public sealed class An_irreversible_effect : IDisposable
         ((await test.RunToEndAsync(run, Token)).Status, spooled).ShouldBe(("completed", 2));
     }
 
-    private Task SpoolAndAskAsync(AgentContext context) => SpoolAsync(context, () => context.AskPersonAsync<bool>("go", new("Go on?"), Token));
+    private Task SpoolAndAskAsync(AgentContext context) =>
+        SpoolAsync(context, () => context.AskPersonAsync<bool>("go", new("Go on?"), Token));
 
     private static async Task FailAsync(AgentContext context, string failure)
     {

@@ -1,4 +1,5 @@
 using Coordination.Contracts;
+using Coordination.Persistence;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -111,6 +112,85 @@ public sealed class An_undo
         undone.ShouldBe(["hold", "mcp:bank/charge"]);
     }
 
+    [Theory]
+    [InlineData(EffectClass.Keyed)]
+    [InlineData(EffectClass.Irreversible)]
+    public async Task For_another_major_version_leaves_the_effect_standing_until_the_right_one_is_added(EffectClass effectClass)
+    {
+        string[] names = ["charge"];
+        await using var test = await StartAsync(
+            async context =>
+            {
+                await Act(context, "charge");
+                names = ["charge@2"];
+            },
+            undo => Array.ForEach(names, name => undo.Add(name, effectClass, (_, _, _) => Note(name)))
+        );
+
+        var run = await FailAsync(test);
+        undone.ShouldBeEmpty();
+        run.StandingActs.ShouldBe(["shop: charge@1 (done)"]);
+        (await DetailAsync(test, run)).ShouldContain("no undo of 'charge@1'");
+
+        names = ["charge@1", "charge@2"];
+        (await UndoAsync(test, run)).StandingActs.ShouldBeEmpty();
+        undone.ShouldBe(["charge@1"]);
+    }
+
+    [Fact]
+    public async Task Without_a_version_does_not_get_the_effect_of_a_later_build()
+    {
+        string[] names = ["charge@2"];
+        await using var test = await StartAsync(
+            async context =>
+            {
+                await ChargeInVersion2(context);
+                names = ["charge"];
+            },
+            undo => Array.ForEach(names, name => undo.Add(name, EffectClass.Keyed, Note))
+        );
+
+        (await FailAsync(test)).StandingActs.ShouldBe(["shop: charge@2 (done)"]);
+
+        undone.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task That_was_not_declared_for_a_new_major_version_stops_the_step_before_the_effect()
+    {
+        await using var test = await StartAsync(ChargeInVersion2, undo => undo.Add("charge", EffectClass.Keyed, Note));
+
+        var run = await FailAsync(test);
+
+        undone.ShouldBeEmpty();
+        run.StandingActs.ShouldBeEmpty();
+        (await DetailAsync(test, run)).ShouldContain("no undo of 'charge@2'");
+    }
+
+    [Fact]
+    public async Task Without_a_version_gets_every_version_under_older_defaults()
+    {
+        await using var test = await StartAsync(
+            ChargeInVersion2,
+            undo => undo.Add("charge", EffectClass.Keyed, (effect, _, _) => Note($"{effect.Major}")),
+            defaults: "0.6"
+        );
+
+        await FailAsync(test);
+
+        undone.ShouldBe(["2"]);
+    }
+
+    private static Task ChargeInVersion2(AgentContext context) =>
+        context.Effect(new EffectTool("charge", EffectClass.Keyed) { Major = 2 }, new Order(), (_, _) => Task.CompletedTask);
+
+    private static async Task<string> DetailAsync(CoordinationTestHost test, RunInfo run) =>
+        (
+            await test
+                .Services.GetRequiredService<IUnitOfWorkFactory>()
+                .QueryAsync($"SELECT detail FROM coordination.coord_v1_steps WHERE run_id = {run.RunId}", row => row.Text("detail"), Token)
+        ).Single();
+
     private static Task Act(AgentContext context, string tool, string account = "ada") =>
         context.Effect(tool, EffectClass.Keyed, new Order(account), (_, _) => Task.CompletedTask);
 
@@ -124,10 +204,14 @@ public sealed class An_undo
         return (await test.Runs.GetAsync(run.RunId, Token))!;
     }
 
-    private static Task<CoordinationTestHost> StartAsync(Func<AgentContext, Task> work, Action<UndoList> declare) =>
+    private static Task<CoordinationTestHost> StartAsync(
+        Func<AgentContext, Task> work,
+        Action<UndoList> declare,
+        string defaults = TestDefaults.Newest
+    ) =>
         CoordinationTestHost.StartAsync(
             coordination => coordination.Services.AddSingleton(work).AddSingleton(declare).AddAgent<Shop>(Contract),
-            new() { Defaults = TestDefaults.Newest },
+            new() { Defaults = defaults },
             Token
         );
 

@@ -249,3 +249,76 @@ def test_an_effect_with_an_undo_survives_the_renaming_of_its_declared_class() ->
             host.run_to_end(run)
 
     assert refunded == [7]
+
+
+def test_a_charge_in_flight_finishes_and_is_refunded_when_a_sibling_child_fails() -> None:
+    reading, charging, read_is_aborted = asyncio.Event(), asyncio.Event(), asyncio.Event()
+
+    async def balance() -> None:
+        reading.set()
+        try:
+            await asyncio.Event().wait()
+        finally:
+            read_is_aborted.set()
+
+    async def charge(key: str) -> None:
+        charging.set()
+        await read_is_aborted.wait()
+        # An abort of this call would follow that of the read at once.
+        await asyncio.sleep(0.3)
+        CALLS.append(("charge", key))
+
+    @agent("till.v1")
+    async def till(order: Trip, ctx: Context) -> None:
+        await asyncio.gather(ctx.read("balance", order, balance), ctx.effect("charge", "keyed", order, charge))
+
+    @till.undo("charge", "keyed")
+    async def refund(charged: PastEffect, key: str) -> None:
+        CALLS.append(("refund", key))
+
+    @agent("stock.v1")
+    async def stock(order: Trip, ctx: Context) -> None:
+        await reading.wait()
+        await charging.wait()
+        raise PermanentFailure("Out of stock.")
+
+    @agent("shop.v1")
+    async def shop(order: Trip, ctx: Context) -> None:
+        await asyncio.gather(ctx.child("pay", till, order, compensate=True), ctx.child("reserve", stock, order))
+
+    with TestHost([shop, till, stock], defaults="0.7") as host, pytest.raises(RunFailed):
+        host.run_to_end(host.submit(shop, Trip(city="Oslo")))
+
+    assert [name for name, _ in CALLS] == ["charge", "refund"]
+
+
+def test_each_major_version_of_an_effect_gets_its_own_undo() -> None:
+    @agent("till.v1")
+    async def till(order: Trip, ctx: Context) -> None:
+        await ctx.effect("charge", "keyed", order, lambda key: None)
+        await ctx.effect("charge", "keyed", order, lambda key: None, major=2)
+        raise PermanentFailure("Out of stock.")
+
+    till.undo("charge", "keyed")(lambda charged, key: CALLS.append((f"euros {charged.major}", key)))
+    till.undo("charge@2", "keyed")(lambda charged, key: CALLS.append((f"cents {charged.major}", key)))
+
+    with TestHost([till], defaults="0.7") as host, pytest.raises(RunFailed, match="Out of stock"):
+        host.run_to_end(host.submit(till, Trip(city="Oslo")))
+
+    assert [name for name, _ in CALLS] == ["cents 2", "euros 1"]
+
+
+def test_an_irreversible_function_is_in_doubt_after_the_refusal_of_a_nested_call() -> None:
+    @agent("mailer.v1")
+    async def mailer(order: Trip, ctx: Context) -> None:
+        async def mail(key: str) -> None:
+            CALLS.append(("mail", key))
+            await ctx.child("copy", bank, order)
+            await ctx.child("copy", bank, Trip(city="Rome"))
+
+        await ctx.effect("mail", "irreversible", order, mail)
+
+    with TestHost([mailer, bank], defaults="0.7") as host:
+        (question,) = host.questions(host.submit(mailer, Trip(city="Oslo")))
+
+    assert "with another plan" in question.text

@@ -20,7 +20,10 @@ export interface AgentOptions<In = unknown, Out = unknown, Given = In, Returned 
   input?: Schema<In, Given>
   /** Validates the output, and gives it its type. */
   output?: Schema<Out, Returned>
-  /** How to undo the effects of each name. If the step does not complete, or is compensated, the engine undoes them in reverse order. */
+  /**
+   * How to undo the effects of each name. If the step does not complete, or is compensated, the engine undoes them in reverse order.
+   * For effects with another `major` than 1, append it to the name, as in `charge@2`.
+   */
   undo?: Readonly<Record<string, Undo>>
   /** Undoes a completed step: a child run that was called with `compensate`, or a plan's step that has a compensation. */
   compensate?: (input: NoInfer<In>, output: NoInfer<Out>, ctx: Context) => unknown
@@ -99,7 +102,8 @@ export function agent<In = unknown, Returned = unknown, Out = Returned, Given = 
   async function undoOne({ value, key, inexact }: CallMessage, signal: AbortSignal): Promise<void> {
     if (inexact) throw new PermanentFailure(`The effect to undo has ${INEXACT}`)
     const effect = pastEffect(value)
-    await undo![effect.tool]![1](effect, { key: key!, signal })
+    const entry = undo![`${effect.tool}@${effect.major}`] ?? undo![effect.tool]!
+    await entry[1](effect, { key: key!, signal })
   }
 
   async function run(start: StartMessage): Promise<unknown> {

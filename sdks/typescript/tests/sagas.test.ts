@@ -1,11 +1,13 @@
 // Sagas, votes and the settings of runs on the test host. The conformance suite in Gateway.Tests has the other cases.
 
+import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { beforeEach, expect, expectTypeOf, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
-import { agent, PermanentFailure, voter } from '../src/index.ts'
+import { agent, PermanentFailure, type Undo, voter } from '../src/index.ts'
 import { TestHost } from '../src/testing.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
@@ -110,3 +112,55 @@ test('a test sets limits, and reads shown values and warnings', async () => {
     expect.stringContaining("after the run's deadline"),
   ])
 })
+
+test('a charge that passes on its signal finishes and is refunded when a sibling child fails', async () => {
+  const [reading, charging, readIsAborted] = [signalled(), signalled(), signalled()]
+  const till = agent('till.v1', { input: Trip, undo: { charge: ['keyed', (_, { key }) => called('refund')(key)] } }, async (order, ctx) => {
+    const balance = ctx.read('balance', order, async ({ signal }) => {
+      reading.resolve()
+      await once(signal, 'abort')
+      readIsAborted.resolve()
+      signal.throwIfAborted()
+    })
+    const charge = ctx.effect('charge', 'keyed', order, async ({ key, signal }) => {
+      charging.resolve()
+      await readIsAborted.promise
+      // An abort of this call would follow that of the read at once.
+      await setTimeout(300, undefined, { signal })
+      called('charge')(key)
+    })
+    await Promise.all([balance, charge])
+  })
+  const stock = agent('stock.v1', { input: Trip }, async () => {
+    await Promise.all([reading.promise, charging.promise])
+    throw new PermanentFailure('Out of stock.')
+  })
+  const shop = agent('shop.v1', { input: Trip }, async (order, ctx) => {
+    await Promise.all([ctx.child('pay', till, order, { compensate: true }), ctx.child('reserve', stock, order)])
+  })
+  await using host = await TestHost.start([shop, till, stock], { defaults: '0.7' })
+
+  await expect(host.runToEnd(await host.submit(shop, { city: 'Oslo' }))).rejects.toThrow()
+
+  expect(calls.map(([name]) => name)).toEqual(['charge', 'refund'])
+})
+
+test('each major version of an effect gets its own undo', async () => {
+  const refund = (unit: string): Undo => ['keyed', ({ major }, { key }) => called(`${unit} ${major}`)(key)]
+  const till = agent('till.v1', { input: Trip, undo: { charge: refund('euros'), 'charge@2': refund('cents') } }, async (order, ctx) => {
+    await ctx.effect('charge', 'keyed', order, () => {})
+    await ctx.effect('charge', 'keyed', order, () => {}, { major: 2 })
+    throw new PermanentFailure('Out of stock.')
+  })
+  await using host = await TestHost.start([till], { defaults: '0.7' })
+
+  await expect(host.runToEnd(await host.submit(till, { city: 'Oslo' }))).rejects.toThrow('Out of stock')
+
+  expect(calls.map(([name]) => name)).toEqual(['cents 2', 'euros 1'])
+})
+
+function signalled(): { promise: Promise<void>; resolve: () => void } {
+  let resolve!: () => void
+  const promise = new Promise<void>(done => (resolve = done))
+  return { promise, resolve }
+}

@@ -24,6 +24,7 @@ internal sealed partial class Attempts
             keep,
             which: "TRUE",
             ends: force ? $"({Unstarted} OR owner IS NULL OR expires_at <= {sql.Now})" : Unstarted,
+            force,
             cancellationToken
         );
 
@@ -33,7 +34,7 @@ internal sealed partial class Attempts
         AttemptKey attempt,
         TimeSpan keep,
         CancellationToken cancellationToken
-    ) => EndAsync(work, attempt, keep, which: Unstarted, ends: "TRUE", cancellationToken);
+    ) => EndAsync(work, attempt, keep, which: Unstarted, ends: "TRUE", force: false, cancellationToken);
 
     private async ValueTask<bool> EndAsync(
         IUnitOfWork work,
@@ -41,12 +42,13 @@ internal sealed partial class Attempts
         TimeSpan keep,
         string which,
         string ends,
+        bool force,
         CancellationToken cancellationToken
     ) =>
         await work.QueryAsync(
             new Statement(
                 $"""
-                UPDATE {table} SET cancel_requested = TRUE, state = CASE WHEN {ends} THEN 'done' ELSE state END,
+                UPDATE {table} SET cancel_requested = TRUE, abandoned = abandoned OR @force, state = CASE WHEN {ends} THEN 'done' ELSE state END,
                   expires_at = CASE WHEN {ends} THEN {sql.NowPlus("@keep")} WHEN owner IS NULL THEN {sql.Now} ELSE expires_at END
                 WHERE id IN (SELECT id FROM {table} WHERE run_id = @run AND step_id = @step AND attempt = @attempt AND state = 'open' AND {which} {sql.ForUpdateSkipLocked})
                 RETURNING {Unstarted}
@@ -54,6 +56,7 @@ internal sealed partial class Attempts
                 ("run", attempt.RunId, ColumnKind.Uuid),
                 ("step", attempt.StepId, ColumnKind.Text),
                 ("attempt", attempt.Number, ColumnKind.Int32),
+                ("force", force, ColumnKind.Bool),
                 ("keep", Math.Max(0, (long)keep.TotalMilliseconds), ColumnKind.Int64)
             ),
             row => row.GetBoolean(0),

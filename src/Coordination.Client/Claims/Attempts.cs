@@ -194,7 +194,7 @@ internal sealed partial class Attempts(IUnitOfWorkFactory units, Func<IEnumerabl
             new Statement(
                 $"""
                 INSERT INTO {table} AS c ({Columns}) VALUES ({Row("'done'", sql.NowPlus("@keep"))})
-                ON CONFLICT (run_id, step_id, attempt, compensating) DO UPDATE SET cancel_requested = TRUE,
+                ON CONFLICT (run_id, step_id, attempt, compensating) DO UPDATE SET cancel_requested = TRUE, abandoned = c.abandoned OR @force,
                   state = CASE WHEN {free} THEN 'done' ELSE c.state END,
                   expires_at = CASE WHEN {free} THEN excluded.expires_at WHEN c.owner IS NULL THEN {sql.Now} ELSE c.expires_at END
                 WHERE c.state = 'open'

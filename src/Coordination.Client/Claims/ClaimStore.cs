@@ -219,8 +219,9 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
     /// <summary>Closes as cancelled, in the unit of work, a claim that no worker is executing.</summary>
     public void CloseAvailable(IUnitOfWork work, ClaimState claim) => Cancel(work, claim, $", state = 'done', expires_at = {sql.Now}");
 
-    /// <summary>Requests in the unit of work that the claim's owner cancels the attempt.</summary>
-    public void RequestCancel(IUnitOfWork work, ClaimState claim) => Cancel(work, claim, "");
+    /// <summary>Requests in the unit of work that the claim's owner cancels the attempt. With force, that includes its effects in flight.</summary>
+    public void RequestCancel(IUnitOfWork work, ClaimState claim, bool force = false) =>
+        Cancel(work, claim, force ? ", abandoned = TRUE" : "");
 
     private void Cancel(IUnitOfWork work, ClaimState claim, string andSet) =>
         work.Execute(
@@ -249,11 +250,11 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
 
     private Statement IfOwned(StepClaim claim, string set) => Guarded(claim, set) with { ForMany = null, MustAffect = null };
 
-    /// <summary>Finds this worker's attempts whose cancellation was requested.</summary>
-    public Task<IReadOnlyList<(Guid Id, long Epoch)>> CancelledAsync(CancellationToken cancellationToken) =>
+    /// <summary>Finds this worker's attempts whose cancellation was requested, and whether their runs have stopped waiting for them.</summary>
+    public Task<IReadOnlyList<(Guid Id, long Epoch, bool IsAbandoned)>> CancelledAsync(CancellationToken cancellationToken) =>
         units.QueryAsync(
-            new Statement($"SELECT id, epoch FROM {table} WHERE state = 'open' AND cancel_requested AND owner = @owner", Owner),
-            row => (sql.ReadGuid(row, 0), row.GetInt64(1)),
+            new Statement($"SELECT id, epoch, abandoned FROM {table} WHERE state = 'open' AND cancel_requested AND owner = @owner", Owner),
+            row => (sql.ReadGuid(row, 0), row.GetInt64(1), row.GetBoolean(2)),
             cancellationToken
         );
 

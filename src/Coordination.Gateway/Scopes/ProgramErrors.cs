@@ -93,7 +93,9 @@ internal sealed class ProgramErrors
         if (Referenced(error) is { } original)
         {
             // The name of a .NET parameter means nothing to the program's author.
-            return original is ArgumentException invalid && !isCall ? new PermanentFailure(Text.Cause(invalid)) : EffectScope.Nested(original);
+            return original is ArgumentException invalid && !isCall
+                ? new PermanentFailure(Text.Cause(invalid))
+                : EffectScope.Nested(original);
         }
 
         var (message, code) = (Text.Bounded(error.TextOrNull("message") ?? "", MaxMessage), error.TextOrNull("code"));

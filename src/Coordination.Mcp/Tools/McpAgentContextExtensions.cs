@@ -138,14 +138,18 @@ public static class McpAgentContextExtensions
         return server.Pin.Find(tool) switch
         {
             { IsExcluded: false } pin => pin,
-            null => throw EffectScope.Nested(new PermanentFailure(
-                $"Tool '{tool}' of MCP server '{server.Name}' is not pinned{Nearest.Hint(tool, server.Pin.Included.Select(one => one.Name))}. If it is new, review it with `{PrintedCommand.Of("mcp pin", server.Name)}`.",
-                ReasonCode.AdmissionDenied
-            )),
-            _ => throw EffectScope.Nested(new PermanentFailure(
-                $"Tool '{tool}' of MCP server '{server.Name}' is excluded in the lock file.",
-                ReasonCode.AdmissionDenied
-            )),
+            null => throw EffectScope.Nested(
+                new PermanentFailure(
+                    $"Tool '{tool}' of MCP server '{server.Name}' is not pinned{Nearest.Hint(tool, server.Pin.Included.Select(one => one.Name))}. If it is new, review it with `{PrintedCommand.Of("mcp pin", server.Name)}`.",
+                    ReasonCode.AdmissionDenied
+                )
+            ),
+            _ => throw EffectScope.Nested(
+                new PermanentFailure(
+                    $"Tool '{tool}' of MCP server '{server.Name}' is excluded in the lock file.",
+                    ReasonCode.AdmissionDenied
+                )
+            ),
         };
     }
 }

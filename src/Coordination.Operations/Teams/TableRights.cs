@@ -11,7 +11,7 @@ namespace Coordination.Operations;
 internal static class TableRights
 {
     /// <summary>Raise this with every change of <see cref="All"/>: <c>migrate</c> renews the teams that have a lower revision.</summary>
-    public const int Revision = 6;
+    public const int Revision = 7;
 
     private const string Own = "written_by = CAST(SESSION_USER AS text)";
 
@@ -62,7 +62,7 @@ internal static class TableRights
         },
         new(
             "step_claim",
-            "SELECT, INSERT, DELETE, UPDATE (state, owner, epoch, crashes, expires_at, cancel_requested, message, envelope, claimed_at, needs_contract, needs_definition, held, held_places)"
+            "SELECT, INSERT, DELETE, UPDATE (state, owner, epoch, crashes, expires_at, cancel_requested, abandoned, message, envelope, claimed_at, needs_contract, needs_definition, held, held_places)"
         )
         {
             ForAgents = true,

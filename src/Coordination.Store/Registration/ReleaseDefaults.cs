@@ -81,6 +81,8 @@ internal sealed record ReleaseDefaults(string Release)
             MatchesRequests = true,
             TrustsRefusals = true,
             RepeatsOnlyDeclaredFailures = true,
+            FinishesEffectsInFlight = true,
+            MatchesUndosByMajor = true,
             KeepsScalarsOfResponses = true,
             ComparesResumedSteps = true,
             OutlinesPrompts = true,
@@ -173,6 +175,12 @@ internal sealed record ReleaseDefaults(string Release)
     /// that the worker has seen all its requests refused.
     /// </summary>
     public bool RepeatsOnlyDeclaredFailures { get; private init; }
+
+    /// <summary>Whether an effect in flight may finish for as long as its ending run waits for the step. Otherwise it is aborted, and is then in doubt.</summary>
+    public bool FinishesEffectsInFlight { get; private init; }
+
+    /// <summary>Whether an undo that names no major version is for the first one. Otherwise it gets the effects of all versions.</summary>
+    public bool MatchesUndosByMajor { get; private init; }
 
     /// <summary>Whether a step fails if it repeats an effect without saying whether that is a loop or a retry. Otherwise the run is marked.</summary>
     public bool RefusesRepeatedEffects { get; private init; }

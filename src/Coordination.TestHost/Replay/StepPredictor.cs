@@ -61,7 +61,7 @@ internal sealed class StepPredictor(IServiceProvider services)
 
         var records = step.Journal.Select(line => line.ToRecord(run.RunId, step.Id, line.Definition ?? agent.Definition)).ToList();
         var isOwnStep = records.TrueForAll(record => agent.Definitions.Contains(record.Definition, StringComparer.Ordinal));
-        return DeclaredUndos.Removed(records, undos) is { } tool
+        return DeclaredUndos.Removed(records, undos, Defaults) is { } tool
             ? new(
                 isOwnStep ? StepOutcome.Fails : StepOutcome.NeedsOldWorker,
                 $"This build lacks the undo of '{tool}', which the step owes."

@@ -15,10 +15,12 @@ public abstract partial class AgentContext
         SessionIfAny is not null
         && conversation is { } current
             ? current
-            : throw EffectScope.Nested(new PermanentFailure(
-                $"Agent type '{AgentType}' uses context.Conversation, but this step is no turn of a conversation. Send its input with "
-                    + "runs.Conversation(contract, key).SendAsync, or check context.IsInConversation. In a unit test, call TestAgentContext.InConversation."
-            ));
+            : throw EffectScope.Nested(
+                new PermanentFailure(
+                    $"Agent type '{AgentType}' uses context.Conversation, but this step is no turn of a conversation. Send its input with "
+                        + "runs.Conversation(contract, key).SendAsync, or check context.IsInConversation. In a unit test, call TestAgentContext.InConversation."
+                )
+            );
 
     /// <summary>Set before <see cref="UseHistory"/>; null if the step is no turn.</summary>
     internal TurnStart? TurnStart { get; set; }

@@ -72,10 +72,12 @@ public abstract partial class AgentContext
             Choice =
                 output.Option is null ? null
                 : Enum.TryParse<T>(output.Option, out var choice) ? choice
-                : throw EffectScope.Nested(new PermanentFailure(
-                    $"Vote '{name}' chose '{output.Option}', which is not a member of {typeof(T).Name}.",
-                    ReasonCode.ContractInvalid
-                )),
+                : throw EffectScope.Nested(
+                    new PermanentFailure(
+                        $"Vote '{name}' chose '{output.Option}', which is not a member of {typeof(T).Name}.",
+                        ReasonCode.ContractInvalid
+                    )
+                ),
             Outcome = output.Outcome,
             BallotId = output.BallotId,
         };

@@ -44,10 +44,12 @@ public sealed class SharedRecord<T>
         var json = StoredValue.Write(value, $"The stored {typeof(T).Name}", records.WarnOrRefuse);
         if (!records.TakesNul && FaultyMember.WithNul(json).FirstOrDefault() is { } pointer)
         {
-            throw EffectScope.Nested(new PermanentFailure(
-                $"The record was not changed: {new ValueLoss(LossKind.Changed, pointer, typeof(T)).Phrase} contains U+0000, which no message can carry.",
-                Contracts.ReasonCode.ContractInvalid
-            ));
+            throw EffectScope.Nested(
+                new PermanentFailure(
+                    $"The record was not changed: {new ValueLoss(LossKind.Changed, pointer, typeof(T)).Phrase} contains U+0000, which no message can carry.",
+                    Contracts.ReasonCode.ContractInvalid
+                )
+            );
         }
 
         records.Change(

@@ -132,9 +132,15 @@ internal sealed class StepRecords(IReadOnlyDictionary<string, RecordValue>? rece
 
     private RecordValue Stored(string name) =>
         stored.GetValueOrDefault(name)
-        ?? throw EffectScope.Nested(new PermanentFailure(
-            $"The plan does not name the record {LockNames.Quoted(name)} for this step: add it to the step's records. "
-                + (stored.Count == 0 ? "The step has none." : $"The step has {string.Join(", ", stored.Keys.Select(LockNames.Quoted))}."),
-            ReasonCode.ContractInvalid
-        ));
+        ?? throw EffectScope.Nested(
+            new PermanentFailure(
+                $"The plan does not name the record {LockNames.Quoted(name)} for this step: add it to the step's records. "
+                    + (
+                        stored.Count == 0
+                            ? "The step has none."
+                            : $"The step has {string.Join(", ", stored.Keys.Select(LockNames.Quoted))}."
+                    ),
+                ReasonCode.ContractInvalid
+            )
+        );
 }

@@ -22,7 +22,7 @@ public sealed class UndoList
     internal UndoList() { }
 
     /// <summary>Declares the function that undoes the effects with this name. Each of its calls is the effect <c>undo-NAME</c>.</summary>
-    /// <param name="tool">The name of the effects.</param>
+    /// <param name="tool">The name of the effects. For a <see cref="EffectTool.Major"/> other than 1, append it, as in <c>charge@2</c>.</param>
     /// <param name="effectClass">
     /// The class of the undoing call: idempotent, keyed or irreversible. Only an idempotent one is made for an effect that is still in doubt.
     /// </param>
@@ -51,8 +51,8 @@ public sealed class UndoList
 
     internal IReadOnlyCollection<string> Tools => entries.Keys;
 
-    internal IEnumerable<KeyValuePair<string, EffectClass>> Classes =>
-        entries.Select(entry => KeyValuePair.Create(entry.Key, entry.Value.Class));
+    internal IReadOnlyList<KeyValuePair<string, EffectClass>> Classes =>
+        [.. entries.Select(entry => KeyValuePair.Create(entry.Key, entry.Value.Class))];
 
     /// <summary>Records the declarations in the journal of the step that is about to execute or to be undone.</summary>
     internal void NoteIn(AgentContext context) => context.SessionIfAny?.NoteUndos(Classes);
@@ -62,12 +62,10 @@ public sealed class UndoList
     {
         NoteIn(context);
         WarnOfMisspelling(effects, context);
-        foreach (var (tool, effectClass) in await context.Session.UndosOfStepAsync())
-        {
-            entries.TryAdd(tool, (effectClass, FailForRemovedUndo));
-        }
-
-        var owed = InOrder(effects, context).Where(effect => entries.ContainsKey(effect.Tool)).ToLookup(MustWait);
+        var ofStep = await context.Session.UndosOfStepAsync();
+        var owed = InOrder(effects, context)
+            .Where(effect => DeclaredUndos.Mention(effect.Tool, Tools.Concat(ofStep.Keys)))
+            .ToLookup(effect => MustWait(effect, context));
         List<EffectFailure> failures = [];
         foreach (var effect in owed[false])
         {
@@ -100,7 +98,7 @@ public sealed class UndoList
     /// <summary>An earlier build may have had other undos or another order, so the calls that it has begun come first.</summary>
     private static IEnumerable<PerformedEffect> InOrder(PerformedEffects effects, AgentContext context)
     {
-        var begun = context.Session.BegunUndos().Index().ToLookup(one => one.Item, one => one.Index);
+        var begun = context.Session.BegunUndos().Index().ToLookup(one => one.Item.Key, one => one.Index);
         return effects.LatestFirst.OrderBy(effect => begun[effect.Key].FirstOrDefault(int.MaxValue));
     }
 
@@ -123,17 +121,31 @@ public sealed class UndoList
         }
     }
 
-    private static Task FailForRemovedUndo(PerformedEffect effect, string key, CancellationToken cancellationToken) =>
-        throw new PermanentFailure(
-            $"The agent declared an undo of '{effect.Tool}' when it executed the step, but this build has none. Restore it, and run `coordination runs undo`."
-        );
+    private string? NameOfUndo(PerformedEffect effect, AgentContext context) =>
+        DeclaredUndos.For(effect.ToolId, Tools, context.Session.Defaults);
+
+    private string Missing(PerformedEffect effect) =>
+        $"This build has no undo of '{DeclaredUndos.NameOfMissing(effect.ToolId, Tools)}', which the step owes. "
+        + "Deploy one, and run `coordination runs undo`.";
 
     /// <summary>A call that is not idempotent, such as a refund, would be wrong if the effect has not happened.</summary>
-    private bool MustWait(PerformedEffect effect) => effect.IsInDoubt && entries[effect.Tool].Class != EffectClass.Idempotent;
+    private bool MustWait(PerformedEffect effect, AgentContext context) =>
+        effect.IsInDoubt && (NameOfUndo(effect, context) is not { } name || entries[name].Class != EffectClass.Idempotent);
 
     private async Task UndoAsync(PerformedEffect effect, AgentContext context, List<EffectFailure> failures)
     {
-        var (effectClass, undo) = entries[effect.Tool];
+        var (name, begun) = (NameOfUndo(effect, context), context.Session.BegunUndos().FindAll(one => one.Key == effect.Key));
+        if (name is null && begun.Count == 0)
+        {
+            // No call is recorded, because a person would have to allow the repeat of an irreversible one.
+            failures.Add(
+                new EffectFailure(JournalKind.UndoTool(effect.Tool), ReasonCode.NonRetryable, retryable: false, detail: Missing(effect))
+            );
+            return;
+        }
+
+        // An earlier build may have finished the undo that this one lacks.
+        var (effectClass, undo) = name is null ? (begun[0].Class, (_, _, _) => throw new PermanentFailure(Missing(effect))) : entries[name];
         try
         {
             await context.Effect(
@@ -155,10 +167,11 @@ public sealed class UndoList
     private void WarnOfMisspelling(PerformedEffects effects, AgentContext context)
     {
         var made = effects.All.Select(effect => effect.Tool).ToList();
-        foreach (var name in entries.Keys.Except(made))
+        var named = Tools.Select(DeclaredUndos.ToolOf).ToList();
+        foreach (var name in named.Except(made))
         {
             // Two swapped letters are two edits.
-            if (made.Except(entries.Keys).FirstOrDefault(tool => Nearest.Distance(name, tool) <= Math.Max(2, name.Length / 3)) is { } near)
+            if (made.Except(named).FirstOrDefault(tool => Nearest.Distance(name, tool) <= Math.Max(2, name.Length / 3)) is { } near)
             {
                 context.Session.Warn(
                     $"The effect '{near}' has no undo, so it stands. The agent declares an undo of '{name}'; is that misspelt?"

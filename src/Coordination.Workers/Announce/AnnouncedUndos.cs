@@ -22,7 +22,8 @@ internal sealed class AnnouncedUndos(IServiceProvider services)
             [
                 .. adapter
                     .UndoClassesOf(scope.ServiceProvider)
-                    .Select(undo => KeyValuePair.Create(JournalKind.UndoTool(undo.Key), undo.Value)),
+                    .Select(undo => KeyValuePair.Create(JournalKind.UndoTool(DeclaredUndos.ToolOf(undo.Key)), undo.Value))
+                    .DistinctBy(undo => undo.Key, StringComparer.Ordinal),
             ];
         }
         catch (Exception error) when (error is not OutOfMemoryException)

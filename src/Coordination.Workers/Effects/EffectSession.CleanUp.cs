@@ -1,10 +1,13 @@
 using System.Globalization;
+using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
 // A step's journal says that it has a clean-up, and gives that clean-up its input.
 internal sealed partial class EffectSession
 {
+    private IReadOnlyCollection<string> undos = [];
+
     /// <inheritdoc cref="EffectLedger.NoteCleanUp"/>
     public void NoteCleanUp() => ledger.NoteCleanUp();
 
@@ -12,12 +15,33 @@ internal sealed partial class EffectSession
     /// Records the undos that the agent declares, so that a later build cannot drop one unnoticed. The step then has a journal even without
     /// an effect, so its compensation can tell that from a lost one.
     /// </summary>
-    public void NoteUndos(IEnumerable<KeyValuePair<string, EffectClass>> declared)
+    public void NoteUndos(IReadOnlyList<KeyValuePair<string, EffectClass>> declared)
     {
         var known = DeclaredUndos.In(Resumed);
+        undos = [.. declared.Select(undo => undo.Key)];
         foreach (var (tool, effectClass) in declared.Where(undo => !known.ContainsKey(undo.Key)))
         {
             journal.AddLater(journal.Decision(JournalKind.UndoesTool, JournalKind.DeclaredUndo(tool, effectClass)));
+        }
+    }
+
+    /// <summary>Fails the step before an effect whose agent has undos only for other major versions. Such an undo may have been rewritten for this one.</summary>
+    private void RequireUndoOf(EffectIntent intent)
+    {
+        var tool = intent.Tool;
+        if (
+            intent.IsKept
+            && settings.Command is ExecuteCommand
+            && DeclaredUndos.Mention(tool.Name, undos)
+            && DeclaredUndos.For(tool.Id, undos, Defaults) is null
+        )
+        {
+            throw Suspension.Raise(
+                new PermanentFailure(
+                    $"The agent has no undo of '{tool.Id}', but one for another major version. Declare an undo with that name.",
+                    ReasonCode.ContractInvalid
+                )
+            );
         }
     }
 
@@ -30,15 +54,15 @@ internal sealed partial class EffectSession
     public async Task RequireUndosOfStepAsync(IReadOnlyCollection<string> undosOfBuild)
     {
         var records = await settings.LoadStepJournal!(settings.Stop);
-        if (DeclaredUndos.Removed(records, undosOfBuild) is not null)
+        if (DeclaredUndos.Removed(records, undosOfBuild, Defaults) is not null)
         {
             ledger.RequireDefinitionsOf(records, further: []);
         }
     }
 
-    /// <summary>Returns the keys of the effects whose undos this session has begun, in that order.</summary>
-    public List<string?> BegunUndos() =>
-        [.. ledger.Where(_ => true).Select(undo => UntrustedJson.Parse(undo.Args)?.At(JournalKind.UndoScope).AsString())];
+    /// <summary>Returns the keys of the effects whose undos this session has begun, in that order, with the classes of those undos.</summary>
+    public List<(string? Key, EffectClass Class)> BegunUndos() =>
+        [.. ledger.Where(_ => true).Select(undo => (UntrustedJson.Parse(undo.Args)?.At(JournalKind.UndoScope).AsString(), undo.Class))];
 
     /// <summary>Reads the effects of this session's step as they are now, with what operators have resolved.</summary>
     public async Task<PerformedEffects> CurrentEffectsOfStepAsync() =>

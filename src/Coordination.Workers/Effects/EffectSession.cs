@@ -112,6 +112,9 @@ internal sealed partial class EffectSession
     /// <summary>False for the first execution of a step, which has started no child run yet.</summary>
     public bool MayHaveHistory { get; init; } = true;
 
+    /// <inheritdoc cref="EffectCalls.Finished"/>
+    public Task EffectsFinished => calls.Finished;
+
     /// <inheritdoc cref="EffectLedger.HasDoubt"/>
     public bool HasDoubt => ledger.HasDoubt;
 
@@ -402,6 +405,7 @@ internal sealed partial class EffectSession
                     if (known is null)
                     {
                         await replay.AdmitAsync(intent, cancellationToken);
+                        RequireUndoOf(intent);
                     }
 
                     if (settings.InPlaceOfCall is { } refuse)

@@ -77,6 +77,9 @@ public sealed class PerformedEffect
     /// <summary>Whether the call's outcome is unknown. It may have taken effect, or may still do so.</summary>
     public bool IsInDoubt => state.Status != EffectStatus.Succeeded || HasErrorResult;
 
+    /// <inheritdoc cref="EffectTool.Id"/>
+    internal string ToolId => state.Tool;
+
     /// <summary>Whether an MCP tool has answered with an error, which proves neither that it has acted nor that it has not.</summary>
     internal bool HasErrorResult =>
         McpToolName.ServerOf(Tool) is not null && UntrustedJson.Parse(result)?.At("isError").ValueKind == JsonValueKind.True;

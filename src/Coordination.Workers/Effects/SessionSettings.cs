@@ -72,6 +72,9 @@ internal sealed record SessionSettings
     /// <summary>Stops the attempt.</summary>
     public CancellationToken Stop { get; init; }
 
+    /// <summary>Ends the effects that may finish after <see cref="Stop"/>; null if none may.</summary>
+    public CancellationToken? Abort { get; init; }
+
     /// <summary>Why <see cref="Stop"/> has fired.</summary>
     public Func<StopCause> StopCause { get; init; } = () => Workers.StopCause.None;
 

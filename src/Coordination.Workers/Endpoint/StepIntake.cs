@@ -168,8 +168,8 @@ internal sealed class StepIntake(
             case { Open: false }:
                 return;
             case { Available: false }:
-                claims.RequestCancel(work, known);
-                work.OnCommitted(() => running.Cancel(known.Id, known.Epoch));
+                claims.RequestCancel(work, known, message.Force is true);
+                work.OnCommitted(() => running.Cancel(known.Id, known.Epoch, message.Force is true));
                 return;
             case { }:
                 claims.CloseAvailable(work, known);

@@ -5,6 +5,7 @@ internal sealed class Attempt : IDisposable
 {
     private readonly Lock gate = new();
     private readonly CancellationTokenSource stop = new();
+    private readonly CancellationTokenSource abort = new();
     private readonly CancellationTokenSource lease;
     private readonly TimeProvider time;
     private readonly TimeSpan trusted;
@@ -50,6 +51,13 @@ internal sealed class Attempt : IDisposable
     public Task ProcessesEnded { get; set; } = Task.CompletedTask;
 
     public CancellationToken Stopped => stop.Token;
+
+    /// <summary>Fires with <see cref="Stopped"/>, except while an ending run waits for the attempt. It ends the effects in flight.</summary>
+    public CancellationToken Aborted => abort.Token;
+
+    /// <summary>Whether the run's deadline comes before the attempt's own timeout.</summary>
+    public bool EndsWithRun =>
+        Claim.Envelope.Deadline is { } end && end <= Claim.ClaimedAt + TimeSpan.FromMilliseconds(Claim.Command.TimeoutMs);
 
     public StopCause Cause
     {
@@ -160,26 +168,31 @@ internal sealed class Attempt : IDisposable
     }
 
     /// <summary>Fires the agent's token. A lost lease overrides other causes, because it forbids every write.</summary>
-    public void Stop(StopCause why)
+    /// <param name="why">The cause.</param>
+    /// <param name="force">Whether the run has stopped waiting for the attempt.</param>
+    public void Stop(StopCause why, bool force = false)
     {
         lock (gate)
         {
-            if (
-                ended
+            if (ended
 #if PLANTED_BUGS
                 || (why == StopCause.LeaseLost && Persistence.Failpoint.IsBroken(Persistence.PlantedBugs.NoFence))
 #endif
-                || (cause != StopCause.None && why != StopCause.LeaseLost)
             )
             {
                 return;
             }
 
-            cause = why;
+            cause = cause == StopCause.None || why == StopCause.LeaseLost ? why : cause;
         }
 
         // Cancel asynchronously: the agent's callbacks must not run on the thread that renews leases.
         _ = stop.CancelAsync();
+        var isRunEnding = why == StopCause.CancelRequested || (why == StopCause.TimedOut && EndsWithRun);
+        if (force || !isRunEnding)
+        {
+            _ = abort.CancelAsync();
+        }
     }
 
     /// <summary>Ends the timers. Nothing cancels the attempt after this: its reply is being sent, or there will be none.</summary>

@@ -257,7 +257,7 @@ internal sealed partial class AttemptRunner(
             )
         );
         _ = StopIfSuspensionIsIgnoredAsync(attempt, session);
-        if (await EndsInTimeAsync(kept is null ? execution : Task.WhenAny(execution, session.KeptBy), attempt.Stopped))
+        if (await EndsInTimeAsync(kept is null ? execution : Task.WhenAny(execution, session.KeptBy), attempt, session))
         {
             return (await (kept is null ? execution : CheckedAsync(kept, attempt, session, execution)), Task.CompletedTask);
         }
@@ -327,12 +327,13 @@ internal sealed partial class AttemptRunner(
 
     private const string Deaf = "The agent ignored its cancellation token and is still running. Its worker ended the attempt.";
 
-    /// <summary>Returns false if the agent is still running when the grace period after its cancellation is over.</summary>
-    private async Task<bool> EndsInTimeAsync(Task execution, CancellationToken stopped)
+    /// <summary>Returns false if the agent is still running when the grace period after its cancellation and its effects in flight is over.</summary>
+    private async Task<bool> EndsInTimeAsync(Task execution, Attempt attempt, EffectSession session)
     {
-        await Task.WhenAny(execution, Task.Delay(Timeout.InfiniteTimeSpan, time, stopped));
+        await Task.WhenAny(execution, Task.Delay(Timeout.InfiniteTimeSpan, time, attempt.Stopped));
         if (!execution.IsCompleted)
         {
+            await Task.WhenAny(execution, session.EffectsFinished, Task.Delay(Timeout.InfiniteTimeSpan, time, attempt.Aborted));
             await Task.WhenAny(execution, Task.Delay(options.CancelGrace, time, CancellationToken.None));
         }
 

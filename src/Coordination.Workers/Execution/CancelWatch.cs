@@ -61,9 +61,9 @@ internal sealed class CancelWatch(
 
         try
         {
-            foreach (var (id, epoch) in await claims.CancelledAsync(cancellationToken))
+            foreach (var (id, epoch, isAbandoned) in await claims.CancelledAsync(cancellationToken))
             {
-                running.Cancel(id, epoch);
+                running.Cancel(id, epoch, isAbandoned);
             }
 
             return true;

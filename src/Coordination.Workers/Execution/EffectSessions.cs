@@ -72,8 +72,7 @@ internal sealed class EffectSessions(
                 Deadline = claim.ClaimedAt + StepExecutor.Limit(claim.Command, claim.Envelope, claim.ClaimedAt),
                 PauseDurationAsync = () => stops.PauseDurationAsync(claim.Scopes + claim.PausedScopes, claim.ClaimedAt),
                 RunDeadline = claim.Envelope.Deadline,
-                DeadlineIsOfRun =
-                    claim.Envelope.Deadline is { } end && end <= claim.ClaimedAt + TimeSpan.FromMilliseconds(claim.Command.TimeoutMs),
+                DeadlineIsOfRun = attempt.EndsWithRun,
                 OutageAllowance = options.OutageAllowance,
                 HasSlot = true,
                 WaitInPlace = () => StepExecutor.WaitInPlace(attempt.Agent),
@@ -84,6 +83,7 @@ internal sealed class EffectSessions(
                 StrictChecks = strictChecks?.Enabled,
                 Replay = () => ReplayOf(attempt),
                 Stop = attempt.Stopped,
+                Abort = claim.Command is ExecuteCommand ? attempt.Aborted : null,
                 StopCause = () => attempt.Cause,
                 KeepPrompts = attempt.Agent.Options.KeepPrompts,
                 TokenBudget = claim.Envelope.Budget?.Tokens,

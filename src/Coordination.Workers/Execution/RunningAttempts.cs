@@ -20,11 +20,11 @@ internal sealed class RunningAttempts : IDisposable
 
     public void Remove(Attempt attempt) => attempts.TryRemove(Key(attempt), out _);
 
-    public void Cancel(Guid claimId, long epoch)
+    public void Cancel(Guid claimId, long epoch, bool force)
     {
         if (attempts.TryGetValue((claimId, epoch), out var attempt))
         {
-            attempt.Stop(StopCause.CancelRequested);
+            attempt.Stop(StopCause.CancelRequested, force);
         }
     }
 

@@ -69,6 +69,7 @@ class Agent(Generic[In, Out]):
 
         If the step does not complete, or is compensated, the engine undoes its effects in reverse order. Each call is
         an effect of the given class. Only an idempotent one is made for an effect that is still in doubt.
+        For effects with another `major` than 1, append it to the name, as in `charge@2`.
         """
         if not isinstance(effect, str) or effect in self._undo:
             raise TypeError(f"An undo of {self.contract.name} needs the name of an effect that has no other undo.")
@@ -132,7 +133,7 @@ class Agent(Generic[In, Out]):
 
     async def _undo_one(self, call: JsonObject) -> None:
         effect = _past_effect(call["value"])
-        function = self._undo[effect.tool][1]
+        _, function = self._undo.get(f"{effect.tool}@{effect.major}") or self._undo[effect.tool]
         arguments = inspect.signature(function).bind(effect, call["key"])
         await _results.finished(await _tools.call_function(function, arguments))
 

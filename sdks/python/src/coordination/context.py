@@ -210,7 +210,8 @@ class Context:
         flags = {"probe": probe is not None or None, "decision": decision or None}
         annotated = return_type(function)
         # An undo does not know the declared type, so its effect's result is recorded with its class.
-        kind = Any if name in self._start.get("undone", ()) else returns or annotated
+        is_undone = any(name in (undo, undo.rpartition("@")[0]) for undo in self._start.get("undone", ()))
+        kind = Any if is_undone else returns or annotated
         functions = {"call": _effects.calling(name, function, kind, takes_key=True)}
         if probe:
             functions["probe"] = _effects.probing(probe, kind)

@@ -78,7 +78,13 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         var hasNotActed = escaped && isAuthorsWait && !scope.HasWritten && !ledger.Find(intent.Key)!.MayHaveHappened;
         if (isAuthorsWait && CallEvidence.MustDeclare(intent.Tool, scope, journal.Defaults))
         {
-            await ledger.SettleAsync(intent, journal.Outcome(intent, EffectStatus.Unknown) with { Detail = SuspendedInside + " Wait before or after the effect." });
+            await ledger.SettleAsync(
+                intent,
+                journal.Outcome(intent, EffectStatus.Unknown) with
+                {
+                    Detail = SuspendedInside + " Wait before or after the effect.",
+                }
+            );
         }
         else if (intent.IsKept ? hasNotActed : intent.IsAnnounced)
         {

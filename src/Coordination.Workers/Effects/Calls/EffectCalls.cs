@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.ExceptionServices;
 using Coordination.Contracts;
@@ -25,6 +26,10 @@ internal sealed class EffectCalls(
     private readonly BackendGate backends = new(settings, models, failures, suspension);
     private readonly RequestJournal requests = new(settings, journal, ledger, warn);
     private readonly CallOutcomes outcomes = new(settings, journal, ledger, failures);
+    private readonly ConcurrentDictionary<PlannedCall, Task> finishing = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>Completes when the calls have ended that may finish although the attempt is stopped.</summary>
+    public Task Finished => Task.WhenAll(finishing.Values);
 
     public DecisionGate Decisions { get; } = new(settings.Command, journal, ledger, failures);
 
@@ -69,6 +74,12 @@ internal sealed class EffectCalls(
         var held = new Stack<Action<CallEnd>>();
         var isMade = false;
         Activity? span = null;
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (AbortOf(intent) is not null)
+        {
+            finishing[planned] = ended.Task;
+        }
+
         try
         {
             isMade = await AdmitAsync(planned, held, cancellationToken) && await IntendAsync(planned);
@@ -77,6 +88,8 @@ internal sealed class EffectCalls(
         }
         finally
         {
+            finishing.TryRemove(planned, out _);
+            ended.SetResult();
             while (held.TryPop(out var settle))
             {
                 settle(new CallEnd(isMade, planned.Outcome));
@@ -91,6 +104,10 @@ internal sealed class EffectCalls(
             CallSpan.End(span, planned, settings);
         }
     }
+
+    /// <summary>Returns the token that an effect's function gets instead of the attempt's. Aborting it would leave the effect in doubt.</summary>
+    private CancellationToken? AbortOf(EffectIntent intent) =>
+        intent.IsKept && journal.Defaults.FinishesEffectsInFlight ? settings.Abort : null;
 
     private async Task<bool> AdmitAsync(PlannedCall call, Stack<Action<CallEnd>> held, CancellationToken cancellationToken)
     {
@@ -223,7 +240,8 @@ internal sealed class EffectCalls(
             var cause = scope.Guard?.Doubt is { } doubt
                 ? new CallFailedException(new CallVerdict(Certain: false, Retryable: false, ReasonCode.NonRetryable, doubt), error)
                 : error;
-            await outcomes.FailedAsync(planned, cause, scope, started, cancellationToken);
+            var interruption = error is OperationCanceledException ? cancellationToken : AbortOf(intent) ?? cancellationToken;
+            await outcomes.FailedAsync(planned, cause, scope, started, interruption);
             return NeedsNewScope(intent, error) && ledger.Find(intent.Key) is { RetryAt: { } at, Detail: var detail }
                 ? throw new SuspendSignal(new Wait.Backoff(at, detail ?? "A database call failed."))
                 : null;
@@ -266,6 +284,9 @@ internal sealed class EffectCalls(
     {
         using var timeout = new CancellationTokenSource(intent.Tool.Timeout, settings.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken, intent.Cancellation);
+        using var own = AbortOf(intent) is { } abort
+            ? CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, abort, intent.Cancellation)
+            : null;
         // The scope ends with this method, because an async-local value never flows back to the caller.
         EffectScope.Current = scope;
         return await journal.Scheduler.InScopeAsync(FencedCall, intent.Tool.Timeout, either.Token);
@@ -274,7 +295,7 @@ internal sealed class EffectCalls(
         Task<T> FencedCall()
         {
             journal.ThrowIfLost();
-            return call(intent.Key, either.Token);
+            return call(intent.Key, (own ?? either).Token);
         }
     }
 }

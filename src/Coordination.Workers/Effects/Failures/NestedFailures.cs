@@ -57,7 +57,11 @@ internal sealed class NestedFailures(EffectLedger ledger, StepFailures failures)
                     Certain = true,
                     Detail = detail,
                 }
-            : nested.TrueForAll(one => one is EffectFailure { Retryable: true }) ? verdict with { Certain = verdict.Certain && !mustDeclare }
+            : nested.TrueForAll(one => one is EffectFailure { Retryable: true })
+                ? verdict with
+                {
+                    Certain = verdict.Certain && !mustDeclare,
+                }
             : new(
                 Certain: false,
                 Retryable: false,
