@@ -47,6 +47,61 @@ public sealed class When_a_step_of_a_team_is_cleaned_up
         async Task<string> ShowAsync() => (await Typed.RunAsync("runs", "show", $"{run}", "--database", installation.Owner)).All;
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Its_effect_in_flight_finishes_first_unless_the_cancellation_is_forced(bool force)
+    {
+        await using var installation = new TeamInstallation();
+        await installation.InstallAsync();
+        await installation.AddAsync("green", "--agents", TeamInstallation.Vacant);
+        await installation.StartHostAsync(_ => { });
+        var bank = new Bank();
+        var team = await installation.StartAsync(
+            "green",
+            services => services.AddCoordinationDefaults(TestDefaults.Newest).AddSingleton(bank).AddAgent<Payer>(TeamInstallation.Vacant)
+        );
+        var runs = team.Services.GetRequiredService<RunClient>();
+        var plan = Plan.Named("trip").Step("pay", TeamInstallation.Vacant, new TeamInstallation.Parcel(5)).Build();
+        var run = await runs.SubmitAsync(plan, null, Cancel);
+        var (ofAgent, ofEffect) = await bank.Called.Task.WaitAsync(TeamInstallation.MaxWait, Cancel);
+
+        await runs.CancelAsync(run, "ana", force: force, cancellationToken: Cancel);
+        await Eventually.Until(() => (force ? ofEffect : ofAgent).IsCancellationRequested, TeamInstallation.MaxWait, "the token", Cancel);
+        if (!force)
+            bank.Answer.SetResult();
+
+        var end = await runs.WaitAsync(run, TeamInstallation.MaxWait, Cancel);
+        (bank.Refunds, end.StandingActs.Count).ShouldBe(force ? (0, 1) : (1, 0));
+    }
+
+    private sealed class Bank
+    {
+        public TaskCompletionSource<(CancellationToken OfAgent, CancellationToken OfEffect)> Called { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public int Refunds { get; set; }
+    }
+
+    private sealed class Payer(Bank bank) : IAgent<TeamInstallation.Parcel, bool>, IUndoingAgent
+    {
+        public void Undo(UndoList undo) => undo.Add("charge", EffectClass.Keyed, (_, _, _) => Task.FromResult(++bank.Refunds));
+
+        public async Task<bool> ExecuteAsync(TeamInstallation.Parcel input, AgentContext context, CancellationToken cancellationToken)
+        {
+            await context.Effect(
+                new EffectTool("charge", EffectClass.Keyed) { Timeout = TimeSpan.FromMinutes(10) },
+                input,
+                (_, token) =>
+                {
+                    bank.Called.SetResult((cancellationToken, token));
+                    return bank.Answer.Task.WaitAsync(token);
+                }
+            );
+            return true;
+        }
+    }
+
     private sealed class Booker(List<string> released) : IAgent<TeamInstallation.Parcel, bool>, ICleanUpAgent<TeamInstallation.Parcel>
     {
         public async Task<bool> ExecuteAsync(TeamInstallation.Parcel input, AgentContext context, CancellationToken cancellationToken)

@@ -139,11 +139,14 @@ public sealed class When_an_agent_swallows_a_suspension
         slowEnds.SetResult("slow");
     }
 
-    [Theory, InlineData(EffectClass.Pure), InlineData(EffectClass.Keyed), InlineData(EffectClass.Irreversible)]
-    public async Task A_question_inside_a_tool_is_asked_once_and_leaves_no_doubt(EffectClass effectClass)
+    [Theory]
+    [InlineData(EffectClass.Pure, TestDefaults.Newest)]
+    [InlineData(EffectClass.Keyed, TestDefaults.Newest)]
+    [InlineData(EffectClass.Irreversible, "0.6")]
+    public async Task A_question_inside_a_tool_is_asked_once_and_leaves_no_doubt(EffectClass effectClass, string defaults)
     {
         await using var provider = Shop.Provider(Reply.ToolCall("mail"));
-        await using var embedded = await Embedded.StartAsync();
+        await using var embedded = await Embedded.StartAsync(defaults: defaults);
         var run = await embedded.SubmitAsync(context =>
             Shop.TalkAsync(
                 context,

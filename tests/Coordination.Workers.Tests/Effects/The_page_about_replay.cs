@@ -41,8 +41,9 @@ public sealed class The_page_about_replay
     }
 
     [Fact]
-    public async Task Refunds_once_if_the_effect_asks_before_it_acts()
+    public async Task Refunds_once_if_the_agent_asks_before_it_acts()
     {
+        var token = TestContext.Current.CancellationToken;
         await Should.ThrowAsync<InputRequiredException>(RunAsync(first));
         calls.ShouldBeEmpty();
 
@@ -51,19 +52,11 @@ public sealed class The_page_about_replay
 
         async Task RunAsync(AgentContext context)
         {
-            await context.Effect(
-                "refund",
-                EffectClass.Irreversible,
-                order,
-                async (key, token) =>
-                {
-                    if (await context.AskPersonAsync<bool>("approve", new($"Refund order {order.Id}?"), token))
-                        await RefundAsync(key, token);
-                }
-            );
+            if (await context.AskPersonAsync<bool>("approve", new($"Refund order {order.Id}?"), token))
+                await context.Effect("refund", EffectClass.Irreversible, order, RefundAsync);
         }
 
-        Task RefundAsync(string _, CancellationToken token) => Task.Run(() => calls.Add("refund"), token);
+        Task RefundAsync(string _, CancellationToken stop) => Task.Run(() => calls.Add("refund"), stop);
     }
 
     [Fact]
