@@ -72,7 +72,9 @@ internal sealed class Outside
         if (trap is not { } set || set.Target != target || !set.Sprung.TrySetResult(request))
             return;
         var options = set.Replies ? ConfigureAwaitOptions.SuppressThrowing : ConfigureAwaitOptions.None;
-        await Task.Delay(Timeout.Infinite, token).ConfigureAwait(options | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        // An effect's own token fires only when its cancelled run has stopped waiting.
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(token, Flow.Current?.Scope.Stop ?? default);
+        await Task.Delay(Timeout.Infinite, either.Token).ConfigureAwait(options | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
     /// <summary>Calls over HTTP, because only that gives a tool's function its idempotency key. Nothing leaves the process.</summary>
