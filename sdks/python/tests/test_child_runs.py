@@ -3,6 +3,7 @@
 import asyncio
 import os
 from collections.abc import Awaitable, Callable, Iterator
+from contextlib import nullcontext, suppress
 from pathlib import Path
 from typing import Any
 
@@ -129,6 +130,38 @@ def test_a_child_that_has_lost_a_race_stops_the_next_act(host: TestHost) -> None
     with pytest.raises(RunFailed, match="'card' still runs"):
         host.run_to_end(submit(host, racing(lambda ctx: ctx.child("card", card, Job(does="sleep pay")))))
     assert CALLS == []
+
+
+def test_a_loser_that_has_completed_unseen_stops_the_next_act(host: TestHost) -> None:
+    code = racing(lambda ctx: ctx.child("card", card, Job(does="sleep pay")), lambda ctx, _: ctx.sleep(4 * HOUR))
+
+    with pytest.raises(RunFailed, match="'card' has lost a race"):
+        host.run_to_end(submit(host, code))
+    assert CALLS == ["card"]
+
+
+def test_a_child_that_has_completed_within_a_limit_that_passes_stops_the_fallback(host: TestHost) -> None:
+    async def code(ctx: Context) -> None:
+        with suppress(TimeoutError):
+            async with ctx.timeout("wait", HOUR):
+                await ctx.child("card", card, Job(does="pay"))
+                await ctx.sleep(2 * HOUR)
+
+    with pytest.raises(RunFailed, match="card@1"):
+        host.run_to_end(submit(host, code))
+    assert CALLS == ["card"]
+
+
+@pytest.mark.parametrize("waits_for_all", [False, True])
+def test_a_child_that_a_failed_gather_has_abandoned_stops_the_next_act(host: TestHost, waits_for_all: bool) -> None:
+    async def code(ctx: Context) -> None:
+        calls = [ctx.child("card", card, Job(does="sleep pay")), ctx.child("other", card, Job(does="fail"))]
+        with suppress(ChildRunFailure):
+            await asyncio.gather(*calls, return_exceptions=waits_for_all)
+
+    with nullcontext() if waits_for_all else pytest.raises(RunFailed, match="'card' still runs"):
+        host.run_to_end(submit(host, code))
+    assert ("wallet" in CALLS) == waits_for_all
 
 
 def test_a_child_beside_another_branch_stops_nothing(host: TestHost) -> None:

@@ -35,7 +35,7 @@ function watchRaces(): void {
       const arms = given.map(value => Promise.resolve(value))
       if (!scope.isStep) return original.call(this, arms)
       scope.guards.raceStarted(method, arms)
-      if (method !== 'all') scope.races.started(method, given, arms)
+      scope.races.started(method, given, arms)
       // The caller can go on beside an arm that reads a checkpoint.
       if (method !== 'all') ownFlow()
       return original.call(this, arms)

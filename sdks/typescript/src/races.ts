@@ -1,4 +1,4 @@
-// Tells the gateway which child runs and questions have lost a race.
+// Tells the gateway which child runs and questions have lost a race. The first error of `Promise.all` decides one too.
 
 import { Watched } from './guards.ts'
 import type { Pending } from './scope.ts'
@@ -11,25 +11,20 @@ interface Racer {
   isReported: boolean
 }
 
-/** The requests and the child runs that may belong to those arms of an undecided race that are async functions. */
-interface Inside {
-  readonly requests: Map<number, Pending>
-  readonly racers: Racer[]
-}
-
 export class Races {
   readonly #racers = new WeakMap<object, Racer>()
   readonly #changed = new Set<Racer>()
-  readonly #undecided = new Set<Inside>()
-  /** What the running activation has requested. */
-  #recent: Inside = { requests: new Map(), racers: [] }
+  readonly #openChildren = new Set<Racer>()
+  /** For each request, the one whose result has continued its code. */
+  readonly #causes = new Map<number, number>()
+  #lastId = 0
+  #firstIdOfActivation = 1
   #opened: Pending | undefined
 
-  /** A request that follows the result of one inside an arm is inside that arm too. */
-  opened(request: Pending, after: number): void {
+  opened(request: Pending, cause: number): void {
     if (request.op === 'child' || request.op === 'ask') this.#opened = request
-    this.#recent.requests.set(request.id, request)
-    for (const { requests } of this.#undecided) if (requests.get(after)?.settled) requests.set(request.id, request)
+    this.#causes.set(request.id, cause)
+    this.#lastId = request.id
   }
 
   /** Links a call of the context to the request that it makes. */
@@ -40,8 +35,7 @@ export class Races {
     if (!request || !(promise instanceof Watched)) return promise
     const racer: Racer = { request, awaits: 0, losses: 0, isReported: false }
     this.#racers.set(promise, racer)
-    for (const inside of request.op === 'child' ? [this.#recent, ...this.#undecided] : [])
-      if (inside.requests.has(request.id)) inside.racers.push(racer)
+    if (request.op === 'child') this.#openChildren.add(racer)
     promise.onAwait = () => {
       racer.awaits++
       this.#changed.add(racer)
@@ -49,25 +43,24 @@ export class Races {
     return promise
   }
 
-  /** `given` has the arguments of `Promise.race` or `any`, and `arms` their native promises. */
-  started(method: 'race' | 'any', given: unknown[], arms: Promise<unknown>[]): void {
+  /** `given` has the arguments of the method of `Promise`, and `arms` their native promises. */
+  started(method: 'race' | 'any' | 'all', given: unknown[], arms: Promise<unknown>[]): void {
     const direct = given.flatMap(arm => this.#racers.get(arm as object) ?? [])
     const running = new Set(given.filter(arm => !(arm instanceof Watched)))
     if (direct.length + running.size === 0) return
-    const inside = { requests: new Map(this.#recent.requests), racers: this.#recent.racers.filter(racer => !direct.includes(racer)) }
-    if (running.size > 0) this.#undecided.add(inside)
+    // An arm that is an async function has made its first request in this activation.
+    const [first, last] = [this.#firstIdOfActivation, this.#lastId]
     let isDecided = false
     const ended = (arm: unknown, decides: boolean) => () => {
       running.delete(arm)
       if (isDecided || !decides) return
       isDecided = true
-      this.#undecided.delete(inside)
-      for (const racer of [...direct, ...inside.racers.filter(one => running.size > 0 && one.awaits > 0)]) {
+      for (const racer of new Set([...direct, ...(running.size > 0 ? this.#childrenAfter(first, last) : [])])) {
         racer.losses++
         this.#changed.add(racer)
       }
     }
-    arms.forEach((arm, index) => void arm.then(ended(given[index], true), ended(given[index], method === 'race')))
+    arms.forEach((arm, index) => void arm.then(ended(given[index], method !== 'all'), ended(given[index], method !== 'any')))
   }
 
   /** Returns what the gateway does not know yet. A call that anything else awaits has not lost. */
@@ -83,6 +76,16 @@ export class Races {
   }
 
   endActivation(): void {
-    this.#recent = { requests: new Map(), racers: [] }
+    this.#firstIdOfActivation = this.#lastId + 1
+  }
+
+  /** Returns the awaited child runs that are among these requests, or that follow the result of one. */
+  #childrenAfter(first: number, last: number): Racer[] {
+    for (const racer of this.#openChildren) if (racer.request.settled) this.#openChildren.delete(racer)
+    return [...this.#openChildren].filter(racer => {
+      let id = racer.request.id
+      while (id > last) id = this.#causes.get(id) ?? 0
+      return id >= first && racer.awaits > 0
+    })
   }
 }

@@ -273,7 +273,7 @@ export class Scope {
     const pending = new Pending<T>(this, this.notify(op, { ...members, agent: speakers.getStore()?.name }), op, options, signals)
     this.timers.requested(op, members)
     this.pending.set(pending.id, pending)
-    if (this.has('watchesRaces')) this.races.opened(pending, flow.after)
+    if (this.has('watchesRaces')) this.races.opened(pending, this.pending.get(flow.after)?.settled === false ? 0 : flow.after)
     const read = op === 'kept' ? { request: pending, before: flow.after } : undefined
     if (!options.immediate) flows.enterWith({ ...flow, after: pending.id, read })
     return pending

@@ -87,6 +87,27 @@ test.each<[string, Code]>([
   expect(calls).toEqual([])
 })
 
+test('a loser that has completed unseen stops the next act', async () => {
+  const code: Code = ctx => Promise.race([pay(ctx, 'sleep pay'), ctx.sleep(HOUR)]).then(() => ctx.sleep(4 * HOUR))
+
+  await expect(output(code)).rejects.toThrow("'card' has lost a race")
+  expect(calls).toEqual(['card'])
+})
+
+test('a child that has completed within a limit that passes stops the fallback', async () => {
+  const code: Code = ctx => ctx.timeout('wait', HOUR, async () => [await pay(ctx, 'pay'), await ctx.sleep(2 * HOUR)]).catch(() => 'late')
+
+  await expect(output(code)).rejects.toThrow('card@1')
+  expect(calls).toEqual(['card'])
+})
+
+test('a child that a failed Promise.all has abandoned stops the next act', async () => {
+  const code: Code = ctx => Promise.all([pay(ctx, 'sleep pay'), ctx.child('other', card, { does: 'fail' })]).catch(() => 'failed')
+
+  await expect(output(code)).rejects.toThrow("'card' still runs")
+  expect(calls).toEqual([])
+})
+
 test('a child beside another branch stops nothing', async () => {
   await output(ctx => Promise.all([pay(ctx, 'sleep pay'), ctx.sleep(HOUR).then(() => act(ctx, 'mail'))]))
 

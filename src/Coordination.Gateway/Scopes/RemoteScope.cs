@@ -291,7 +291,10 @@ internal sealed class RemoteScope
         ExecutionContext.Run(flows[target], _ => number = scheduler.Step.Current.After, null);
         lock (scheduler.Step.Gate)
         {
-            scheduler.Open.FirstOrDefault(call => call.Request.Number == number)?.IsReportedLost = isLost;
+            if (scheduler.Open.FirstOrDefault(call => call.Request.Number == number) is { } racer)
+            {
+                (racer.IsReportedLost, racer.HasLostToChild) = (isLost, scheduler.LastDelivered?.Kind == RequestKind.ChildRun);
+            }
         }
     }
 

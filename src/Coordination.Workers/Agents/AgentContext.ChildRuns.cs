@@ -193,6 +193,12 @@ public abstract partial class AgentContext
             Session.Repeated.ReceivedChild(call, isOnce);
             Session.ChangedPrompts?.Values.NoteResult(run.Outputs.Values);
             Session.NoteTurnChildRun(name, plan, run);
+            if (!isVote && !call.Entry.Limits.IsEmpty && Session.Defaults.GuardsChildRuns)
+            {
+                // They stop the next act if the limit passes later, because the code that handles it cannot tell how far its block has come.
+                await StandingActsAsync(call, run);
+            }
+
             if (checksCompensation && call.Recorded is null)
             {
                 await WarnOfCompensationAsync(name, plan.Steps[0], call.Token);

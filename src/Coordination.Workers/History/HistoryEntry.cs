@@ -119,6 +119,8 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
 
     internal bool CancelsChild => this is { Kind: RequestKind.ChildRun, Hash: CancellationHash };
 
+    internal bool IsTimeLimit => this is { Kind: RequestKind.Sleep, Name: PendingCall.TimeLimitName };
+
     internal bool IsPrompt => Kind == RequestKind.Model && Form != EmbeddingForm;
 
     internal bool IsAwaited => IsAct || IsWait || Kind is RequestKind.Checkpoint or RequestKind.Read or RequestKind.Model;
@@ -159,6 +161,9 @@ internal sealed record Completion(int Request) : HistoryEntry
 
     /// <summary>Set if the agent's token cancelled the request: how long after the start of the scope.</summary>
     public int? CancelledAfterMs { get; init; }
+
+    /// <summary>Whether a child run has completed while no code awaited it, after it had lost a race against something else than a child run.</summary>
+    public bool IsUnseen { get; init; }
 }
 
 /// <summary>An <see cref="EffectFailure"/> as the agent saw it.</summary>

@@ -57,7 +57,7 @@ internal abstract class PendingCall(RequestState entry, CancellationToken token)
     public bool HasFallback { get; set; }
 
     /// <summary>Whether the call only limits other work, so that it never suspends the step by itself.</summary>
-    public bool IsTimeLimit => Request is { Kind: RequestKind.Sleep, Name: TimeLimitName };
+    public bool IsTimeLimit => Request.IsTimeLimit;
 
     /// <summary>Whether the call was cancelled in an earlier execution, and this one has not cancelled it yet.</summary>
     public bool AwaitsCancellation => State == CallState.Queued && Recorded?.CancelledAfterMs is not null && !token.IsCancellationRequested;
@@ -70,6 +70,9 @@ internal abstract class PendingCall(RequestState entry, CancellationToken token)
 
     /// <summary>Whether a gateway's program has reported that the call has lost a race.</summary>
     public bool IsReportedLost { get; set; }
+
+    /// <summary>Whether a child run has won the call's last race. Code that takes its children as they end comes back to the losers.</summary>
+    public bool HasLostToChild { get; set; }
 
     /// <summary>Whether the caller blocks its thread until the call ends.</summary>
     public bool IsBlocking { get; set; }

@@ -35,7 +35,11 @@ internal static class RaceLosers
 
         foreach (var call in open.Where(call => call.Request.Kind is RequestKind.ChildRun or RequestKind.Question))
         {
-            (call.Awaited ??= []).UnionWith(Dependents(call.Delivery).Where(task => AwaitersOf(task).Any(IsRace)));
+            if (Dependents(call.Delivery).Where(task => AwaitersOf(task).Any(IsRace)).ToList() is [_, ..] racing)
+            {
+                (call.Awaited ??= []).UnionWith(racing);
+                call.HasLostToChild = winner.Request.Kind == RequestKind.ChildRun;
+            }
         }
     }
 

@@ -313,6 +313,9 @@ internal sealed partial class ScopeScheduler
         call.State = state;
     }
 
+    /// <summary>The request whose result has continued the scope's code last.</summary>
+    public Request? LastDelivered { get; private set; }
+
     private Action Deliver(PendingCall call)
     {
         reserved = null;
@@ -339,6 +342,7 @@ internal sealed partial class ScopeScheduler
         (call.Entry.DeliveredAfter, call.DeliveredAt) = (Step.History.LastNumber, Step.Reached);
         Step.Delivered?.Invoke(call.Entry);
         open.Remove(call);
+        LastDelivered = call.Request;
         if (Settings.WatchesRaces)
         {
             RaceLosers.BeforeDelivery(call, open);
@@ -357,6 +361,7 @@ internal sealed partial class ScopeScheduler
         {
             Value = call.Value,
             Threw = call.Error is not null,
+            IsUnseen = call is { Request.Kind: RequestKind.ChildRun, Error: null, HasLostToChild: false } && RaceLosers.HasLost(call),
             Failure = call.Error is EffectFailure failure ? RecordedFailure.Of(failure) : null,
             CancelledAfterMs = call is { Error: OperationCanceledException, CallerToken.IsCancellationRequested: true }
                 ? (int)(Step.Elapsed - startedAt).TotalMilliseconds

@@ -11,6 +11,9 @@ internal sealed class RequestState(Request request, ImmutableHashSet<int> checkp
 
     /// <summary>The calls of <c>Kept</c> that precede the request in its flow.</summary>
     public ImmutableHashSet<int> CheckpointReads => checkpointReads;
+
+    /// <summary>The time limits that enclose the request, including itself. The end of a limit's block restores the flow before it.</summary>
+    public ImmutableList<RequestState> Limits { get; set; } = [];
     public Completion? Completion { get; set; }
 
     /// <summary>What this execution has requested. It is set only where a hold or a check may have to show it.</summary>
@@ -68,7 +71,7 @@ internal sealed class StepHistory
 
     public List<RequestState> Excused { get; } = [];
 
-    /// <summary>The names of the child runs that have left acts, or that the code has stopped waiting for.</summary>
+    /// <summary>The names of the child runs that have left acts, that have acted within a time limit, or that the code has stopped waiting for.</summary>
     public SortedSet<string> DoubtfulChildren { get; } = new(StringComparer.Ordinal);
 
     public IEnumerable<RequestState> Requests => requests.Values;
@@ -95,7 +98,10 @@ internal sealed class StepHistory
                 state.FirstCompletedAfter ??= LastNumber;
                 (state.ExcusedAfter, lastCompleted) = (null, Math.Max(lastCompleted, state.Number));
                 LastWait = state.Request.IsWait ? LastNumber : LastWait;
-                if (state.Request.Kind == RequestKind.ChildRun && completion is { Value: not null } or { CancelledAfterMs: not null })
+                if (
+                    state.Request.Kind == RequestKind.ChildRun
+                    && completion is { Value: not null } or { CancelledAfterMs: not null } or { IsUnseen: true }
+                )
                 {
                     DoubtfulChildren.Add(state.Request.Name);
                 }
@@ -134,6 +140,8 @@ internal sealed class StepHistory
     {
         var reads = Find(request.After)?.CheckpointReads ?? [];
         var state = new RequestState(request, request.Kind == RequestKind.CheckpointRead ? reads.Add(request.Number) : reads);
+        var limits = Find(request.After)?.Limits ?? [];
+        state.Limits = request.IsTimeLimit ? limits.Add(state) : limits;
         requests[request.Number] = state;
         Find(request.Replaces ?? 0)?.ReplacedBy = state;
         Progress += request.Origin is null || request.IsAct ? 1 : 0;

@@ -136,6 +136,77 @@ public sealed class A_fallback_after_a_child_run
         run.Result!.ShouldContain("'card' still runs");
     }
 
+    [Theory]
+    [InlineData("pay", 2, false, RunInfo.Failed, "card"), InlineData("pay", 2, true, RunInfo.Failed, "card")]
+    [InlineData("pay", 0, false, RunInfo.Completed, "card wallet"), InlineData("nothing", 2, false, RunInfo.Completed, "wallet")]
+    public async Task Is_stopped_by_the_acts_of_a_child_that_has_completed_within_a_limit_that_passes(
+        string job,
+        int hours,
+        bool keeps,
+        string status,
+        string expected
+    )
+    {
+        var run = await RunAsync(
+            async (context, token) =>
+            {
+                await Record.ExceptionAsync(() => context.WithTimeoutAsync("wait", Hour, WorkAsync, token));
+                await context.SleepAsync(2 * Hour, token);
+
+                async Task<bool> WorkAsync(CancellationToken limit)
+                {
+                    if (!keeps || !context.Kept("called", false))
+                    {
+                        await Card(context, job, limit);
+                        await context.KeepAsync("called", true);
+                    }
+
+                    await context.SleepAsync(hours * Hour, limit);
+                    return true;
+                }
+            }
+        );
+
+        (run.Status, Calls).ShouldBe((status, expected), run.Result);
+    }
+
+    [Theory, InlineData(false, RunInfo.Failed, "card"), InlineData(true, RunInfo.Completed, "card wallet")]
+    public async Task Is_stopped_by_a_loser_that_has_completed_unless_the_code_was_awaiting_it(bool awaits, string status, string expected)
+    {
+        var run = await RunAsync(
+            async (context, token) =>
+            {
+                var child = Card(context, "sleep pay", token);
+                await Task.WhenAny(child, context.SleepAsync(Hour, token));
+                await (awaits ? child : context.SleepAsync(4 * Hour, token));
+            }
+        );
+
+        (run.Status, Calls).ShouldBe((status, expected), run.Result);
+    }
+
+    [Fact]
+    public async Task Is_no_name_for_an_act_after_children_that_the_agent_takes_as_they_end()
+    {
+        var run = await RunAsync(
+            async (context, token) =>
+            {
+                List<Task> open =
+                [
+                    Card(context, "sleep pay", token),
+                    context.CallAsync("quick", Scripted.Contract, new Job("nothing"), token),
+                ];
+                while (open.Count > 0)
+                {
+                    open.Remove(await Task.WhenAny(open));
+                    await context.SleepAsync(4 * Hour, token);
+                }
+            }
+        );
+
+        (run.Status, Calls).ShouldBe((RunInfo.Completed, "card wallet"), run.Result);
+    }
+
     [Fact]
     public async Task Is_no_name_for_an_act_beside_a_child_that_the_agent_awaits_later()
     {
@@ -208,6 +279,7 @@ public sealed class A_fallback_after_a_child_run
                             "wallet" => ActAsync(context, "wallet"),
                             "pay" => ActAsync(context, "card"),
                             "doubt" => ActAsync(context, "card", new IOException("The connection was reset.")),
+                            "nothing" => Task.CompletedTask,
                             "sleep" => context.SleepAsync(3 * Hour, token),
                             _ => throw new PermanentFailure("Refused."),
                         }

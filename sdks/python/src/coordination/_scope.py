@@ -1,11 +1,13 @@
 """The code of one step or one call, and its requests to the gateway."""
 
 import asyncio
+import inspect
 import threading
 from collections.abc import Awaitable, Callable, Mapping
 from contextvars import Context, ContextVar, copy_context
 from dataclasses import dataclass, field
 from typing import Any, NoReturn, TypeAlias
+from weakref import WeakKeyDictionary, WeakSet
 
 from . import _defaults, _failures
 from ._activation import Activity
@@ -82,6 +84,10 @@ def running_time_limits() -> tuple[TimeLimit, ...]:
     return tuple((timer, place) for timer, place in TIME_LIMITS.get() if not timer.cancelled() and timer.when() > now)
 
 
+_GATHERED: "WeakKeyDictionary[Callable[[Any], object], WeakSet[StepTask]]" = WeakKeyDictionary()
+"""The tasks of each `asyncio.gather` that has not ended, by the callback that it has given them."""
+
+
 class StepTask(asyncio.Task[Any]):
     """Knows whether anything has waited for it, which tells the loser of a race from a forgotten task."""
 
@@ -98,6 +104,17 @@ class StepTask(asyncio.Task[Any]):
             self.is_awaited = True
             self._count_awaiters(1)
         super().add_done_callback(callback, context=copy_context() if context is None else context)
+        if getattr(callback, "__qualname__", "") == "gather.<locals>._done_callback":
+            _GATHERED.setdefault(callback, WeakSet()).add(self)
+            super().add_done_callback(lambda _: self._abandon_siblings(callback))
+
+    def _abandon_siblings(self, gathering: Callable[[Any], object]) -> None:
+        """`asyncio.gather` ends at its first error, but leaves its callback on the other tasks."""
+        outer = inspect.getclosurevars(gathering).nonlocals.get("outer")
+        if outer is not None and outer.done():
+            for task in _GATHERED.pop(gathering, ()):
+                if not task.done():
+                    task._count_awaiters(-1)
 
     def remove_done_callback(self, callback: Callable[[Any], object], /) -> int:
         removed = super().remove_done_callback(callback)

@@ -5,7 +5,7 @@ namespace Coordination.Workers;
 
 /// <summary>
 /// Keeps a step from acting on a guess about a child run. A child run is unsettled until the agent accepts its acts, if
-/// 1. it has failed or has passed a time limit, and one of its acts stands or has an unknown outcome;
+/// 1. it has failed or a time limit around it has passed, and one of its acts stands or has an unknown outcome;
 /// 2. it has lost a race or the code has stopped waiting for it, and the code has not seen its end.
 /// The history has those acts and the acceptance, so neither a checkpoint nor a skipped function loses them.
 /// </summary>
@@ -113,9 +113,14 @@ internal sealed class UnsettledChildren(EffectSession session)
     {
         var requests = History.Named(RequestKind.ChildRun, name).Where(state => !state.IsWithdrawn && state.Number < act.Number).ToList();
         var seen = requests.FindAll(state => state.Completion is not null && state.FirstCompletedAfter < act.Number);
-        if (seen.Select(state => Read(state.Completion!.Value)).LastOrDefault(one => one.Length > 0) is { } acts)
+        if (seen.Where(IsInterrupted).Select(state => Read(state.Completion!.Value)).LastOrDefault(one => one.Length > 0) is { } acts)
         {
             return $"has left acts that stand or may stand: {string.Join("; ", acts.Take(MaxNamed))}";
+        }
+
+        if (seen is [.., { Completion.IsUnseen: true }] && !votes.ContainsKey(name))
+        {
+            return "has lost a race, and has completed while the code did not await it";
         }
 
         var hasEnded = seen.Exists(state => state.Completion is { CancelledAfterMs: null } or { Value: not null });
@@ -124,5 +129,10 @@ internal sealed class UnsettledChildren(EffectSession session)
         return (hasLost || seen.Count > 0) && !hasEnded && !isAwaited
             ? "still runs and may act, although the code no longer waits for it. Await it, or put it under a time limit, which cancels it"
             : null;
+
+        bool IsInterrupted(RequestState state) =>
+            state.Request.CancelsChild
+            || state.Completion!.Threw
+            || state.Limits.Exists(limit => limit.Completion is { Threw: false } && limit.FirstCompletedAfter < act.Number);
     }
 }
