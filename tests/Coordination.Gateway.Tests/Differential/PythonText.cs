@@ -35,7 +35,7 @@ internal sealed class PythonText : SourceText
                 break;
             case Form.Unscoped:
                 Line("for _ in range(2):");
-                Indented(() => Show($"ctx.effect(\"{name}\", \"keyed\", None, lambda key: target.act(key, {place}, 0))"));
+                Indented(() => Show(Undeclared(name, place)));
                 break;
             case Form.Monthly:
                 Monthly(name, place, n);
@@ -87,6 +87,10 @@ internal sealed class PythonText : SourceText
         }
     }
 
+    /// <summary>It has no key even in an outer loop, because that would declare its repeats to be one call.</summary>
+    private static string Undeclared(string name, string place) =>
+        $"ctx.effect(\"{name}\", \"keyed\", None, lambda key: target.act(key, {place}, 0))";
+
     private void Monthly(string name, string place, int n)
     {
         Line($"{name}_first, out[:] = await ctx.kept({place}, (0, out))");
@@ -96,7 +100,7 @@ internal sealed class PythonText : SourceText
             Suspend();
             var call = (n % 20) switch
             {
-                0 => Effect(name, "keyed", $"target.act(key, {place}, 0)"),
+                0 => Undeclared(name, place),
                 1 => $"ctx.child({place}, \"child.v1\", {{}})",
                 < 10 => $"ctx.child({place} + f\":{{{name}}}\", \"child.v1\", {{}})",
                 _ => Effect(name, "keyed", $"target.act(key, {place}, 0) if {name} == 2 else target.decline(0)"),

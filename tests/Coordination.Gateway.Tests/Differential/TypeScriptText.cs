@@ -33,7 +33,7 @@ internal sealed class TypeScriptText : SourceText
                 break;
             case Form.Unscoped:
                 Line("for (const _ of [0, 1])");
-                Indented(() => Show($"ctx.effect('{name}', 'keyed', null, ({{ key }}) => target.act(key, {place}, 0))"));
+                Indented(() => Show(Undeclared(name, place)));
                 break;
             case Form.Monthly:
                 Monthly(name, place, n);
@@ -84,6 +84,10 @@ internal sealed class TypeScriptText : SourceText
         }
     }
 
+    /// <summary>It has no key even in an outer loop, because that would declare its repeats to be one call.</summary>
+    private static string Undeclared(string name, string place) =>
+        $"ctx.effect('{name}', 'keyed', null, ({{ key }}) => target.act(key, {place}, 0))";
+
     private void Monthly(string name, string place, int n)
     {
         Line($"const {name}_kept = await ctx.kept({place}, {{ first: 0, out: [...out] }})");
@@ -94,7 +98,7 @@ internal sealed class TypeScriptText : SourceText
             Suspend();
             var call = (n % 20) switch
             {
-                0 => Effect(name, "keyed", $"target.act(key, {place}, 0)"),
+                0 => Undeclared(name, place),
                 1 => $"ctx.child({place}, 'child.v1', {{}})",
                 < 10 => $"ctx.child({place} + ':' + {name}, 'child.v1', {{}})",
                 _ => Effect(name, "keyed", $"({name} === 2 ? target.act(key, {place}, 0) : target.decline(0))"),
