@@ -92,8 +92,8 @@ public sealed class An_undo
         }
     }
 
-    [Fact]
-    public async Task Of_an_MCP_tool_that_has_answered_with_an_error_waits_for_an_operator()
+    [Theory, InlineData("happened", 1), InlineData("did-not-happen", 0)]
+    public async Task Of_an_MCP_tool_that_has_answered_with_an_error_waits_for_a_verdict_on_that_call(string verdict, int refunds)
     {
         await using var test = await StartAsync(
             async context =>
@@ -108,8 +108,14 @@ public sealed class An_undo
         undone.ShouldBe(["hold"]);
         run.StandingActs.ShouldBe(["shop: mcp:bank/charge@1 (done)"]);
 
-        (await UndoAsync(test, run)).NotCompensated.ShouldBeEmpty();
-        undone.ShouldBe(["hold", "mcp:bank/charge"]);
+        (await UndoAsync(test, run)).NotCompensated.ShouldNotBeEmpty();
+        undone.ShouldBe(["hold"]);
+
+        var effects = await test.Services.GetRequiredService<EffectClient>().ListAsync(run.RunId, cancellationToken: Token);
+        var charge = effects.Single(effect => effect.Tool == "mcp:bank/charge@1");
+        await test.Runs.AnswerAsync(run.RunId, charge.StepId, charge.QuestionId, new { verdict }, "ada", Token);
+        var end = await UndoAsync(test, run);
+        (end.NotCompensated.Count, end.StandingActs.Count, undone.Count(tool => tool == "mcp:bank/charge")).ShouldBe((0, 0, refunds));
     }
 
     [Theory]

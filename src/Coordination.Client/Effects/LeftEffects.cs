@@ -29,9 +29,24 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
     /// <summary>Whether an effect of an ended run can be resolved manually.</summary>
     public static bool IsInDoubt(string status) => status == "indoubt" || WithoutEnd.Contains(status, StringComparer.Ordinal);
 
-    /// <summary>Whether the effect of an ended run takes a verdict. One that was given up still takes the word of what has happened.</summary>
-    public static bool Takes(string status, EffectVerdict? verdict) =>
-        IsInDoubt(status) || (status == EnumNames.Of(EffectStatus.GivenUp) && verdict != EffectVerdict.Compensate);
+    /// <summary>Whether the effect of an ended run takes a verdict.</summary>
+    public async Task<bool> TakesAsync(EffectInfo effect, EffectVerdict? verdict, CancellationToken cancellationToken)
+    {
+        if (effect.Status != EnumNames.Of(EffectStatus.Succeeded) || McpToolName.ServerOf(effect.Tool) is null)
+        {
+            return Takes(effect.Status, hasErrorResult: false, verdict);
+        }
+
+        var records = await journal.OfStepAsync(effect.RunId, effect.StepId, effect.Compensating, cancellationToken);
+        return EffectHistory.Of(records).TryGetValue(effect.Key, out var state) && Takes(state, verdict);
+    }
+
+    private static bool Takes(EffectState effect, EffectVerdict? verdict) =>
+        Takes(EnumNames.Of(effect.Status), effect.HasErrorResult(effect.Result), verdict);
+
+    /// <summary>An effect that was given up, or whose MCP tool has answered with an error, still takes the word of what has happened.</summary>
+    private static bool Takes(string status, bool hasErrorResult, EffectVerdict? verdict) =>
+        IsInDoubt(status) || ((hasErrorResult || status == EnumNames.Of(EffectStatus.GivenUp)) && verdict != EffectVerdict.Compensate);
 
     /// <summary>Marks the unfinished effects of cancelled attempts as in doubt. Returns the number of attempts that it examined.</summary>
     public async Task<int> AskAboutAsync(CancellationToken cancellationToken)
@@ -87,7 +102,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
         }
 
         // A resolution is final: a later "did not happen" would release the guard of a business effect that was executed.
-        if (!Takes(EnumNames.Of(state.Status), said.Verdict) || state.Calls != effect.Calls)
+        if (!Takes(state, said.Verdict) || state.Calls != effect.Calls)
         {
             throw new GuardFailedException(Changed);
         }

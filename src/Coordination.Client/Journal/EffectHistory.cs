@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
@@ -99,6 +100,13 @@ internal sealed record EffectState
 
     /// <summary>The id of the question for manual resolution. It identifies this one call.</summary>
     public string QuestionId => QuestionOf(Key, Calls);
+
+    /// <summary>Whether an MCP tool has answered with an error, which proves neither that it has acted nor that it has not.</summary>
+    /// <param name="result">The <see cref="Result"/>, or what <see cref="Elsewhere"/> refers to.</param>
+    public bool HasErrorResult(byte[]? result) =>
+        Status == EffectStatus.Succeeded
+        && McpToolName.ServerOf(Tool) is not null
+        && UntrustedJson.Parse(result)?.At("isError").ValueKind == JsonValueKind.True;
 
     public static string QuestionOf(string key, int calls) => $"{InputRequired.EffectQuestion}{key}:{calls}";
 }

@@ -118,7 +118,7 @@ internal sealed class RunCommands(IUnitOfWorkFactory units, EnvelopeFactory enve
             if (
                 effect is null
                 || effect.QuestionId != questionId
-                || !LeftEffects.Takes(effect.Status, EffectAnswer.Read(JsonOf(answer))?.Verdict)
+                || !await left.TakesAsync(effect, EffectAnswer.Read(JsonOf(answer))?.Verdict, cancellationToken)
             )
             {
                 return effect is not null;

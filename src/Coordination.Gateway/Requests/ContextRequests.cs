@@ -104,7 +104,7 @@ internal sealed class ContextRequests : IRequestHandler
 
     private static bool TakeInput(AgentContext context, JsonElement json)
     {
-        context.TakeConvertedInput(json.Value("value").Clone());
+        context.TakeConvertedInput(json.Value("value").Clone(), json.Member("normalized"));
         return true;
     }
 

@@ -164,7 +164,8 @@ internal sealed class CompensateRunAction(Reads reads, RunClient runs) : Operato
             return (null, NothingToUndo);
         var remedy =
             account.Standing.Count > 0 && !run.HasUncompensated
-                ? "lists the effects that stand. Deploy undos for them, or reverse them yourself and record that with --by-hand"
+                ? "lists the effects that stand. Deploy undos for them, or reverse them yourself and record that with --by-hand. "
+                    + "No undo reaches a completed child run that was called without compensate"
                 : "lists what stands";
         return ($"Nothing was started for run {id}: {why}. `{PrintedCommand.Of("runs show", id)}` {remedy}.", null);
     }

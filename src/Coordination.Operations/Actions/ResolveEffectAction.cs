@@ -5,7 +5,8 @@ using Coordination.Workers;
 namespace Coordination.Operations;
 
 /// <summary>Says what became of an effect in doubt.</summary>
-internal sealed class ResolveEffectAction(Reads reads, RunClient runs, EffectClient effects, AnswerClaims claims) : OperatorAction
+internal sealed class ResolveEffectAction(Reads reads, RunClient runs, EffectClient effects, AnswerClaims claims, IUnitOfWorkFactory units)
+    : OperatorAction
 {
     public override string Kind => AuditKind.EffectResolve;
 
@@ -46,7 +47,7 @@ internal sealed class ResolveEffectAction(Reads reads, RunClient runs, EffectCli
             Known = (run, effect, asked),
             Problems = Problems(request.Parameters, asked),
             Refusal =
-                run.IsOver && LeftEffects.Takes(effect.Status, verdict) ? null
+                run.IsOver && await new LeftEffects(units).TakesAsync(effect, verdict, cancellationToken) ? null
                 : effect.Status == "givenup"
                     ? $"Effect {effect.Tool} ({effect.Key}) is givenup. After the run's end, it can be resolved as happened or did-not-happen."
                 : effect.Status != "indoubt" ? $"Effect {effect.Tool} ({effect.Key}) is {effect.Status}, not in doubt."

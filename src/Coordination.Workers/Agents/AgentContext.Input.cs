@@ -15,15 +15,16 @@ public abstract partial class AgentContext
     private IReadOnlyList<string> CheckedLocks => DefaultsOfStep.RefusesRespelledLocks ? Executed?.LockTemplates ?? [] : [];
 
     /// <param name="converted">The input as it would be recorded among an effect's arguments.</param>
+    /// <param name="normalized">The same with one spelling for equal values, if the agent's types keep several.</param>
     /// <exception cref="PermanentFailure">The conversion changes the name of a lock.</exception>
-    internal void TakeConvertedInput(JsonElement converted)
+    internal void TakeConvertedInput(JsonElement converted, JsonElement? normalized = null)
     {
         if (Executed is not { } command)
         {
             return;
         }
 
-        if (InputConversion.LockFault(CheckedLocks, command.Input, converted) is { } fault)
+        if (InputConversion.LockFault(CheckedLocks, command.Input, normalized ?? converted) is { } fault)
         {
             throw new PermanentFailure(fault, ReasonCode.ContractInvalid) { IsUnread = true };
         }

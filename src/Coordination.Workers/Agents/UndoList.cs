@@ -79,10 +79,7 @@ public sealed class UndoList
                 .Where(effect => keys.Contains(effect.Key))
                 .ToList();
             // Waiting for all of them gives every replay the same order.
-            RequireKnownOutcomes(
-                current,
-                isRequested: context.Session.Settings.Command is CompensateCommand { RequestedAfterAttempt: not null }
-            );
+            RequireKnownOutcomes(current);
             foreach (var effect in current)
             {
                 await UndoAsync(effect, context, failures);
@@ -102,22 +99,14 @@ public sealed class UndoList
         return effects.LatestFirst.OrderBy(effect => begun[effect.Key].FirstOrDefault(int.MaxValue));
     }
 
-    /// <summary>The error result of an MCP tool cannot be resolved, so an operator's request for the undo says that the tool has acted.</summary>
-    private static void RequireKnownOutcomes(List<PerformedEffect> effects, bool isRequested)
+    private static void RequireKnownOutcomes(List<PerformedEffect> effects)
     {
-        string?[] problems =
-        [
-            !isRequested && effects.Find(effect => effect.HasErrorResult) is { } refused
-                ? $"The tool '{refused.Tool}' has answered with an error, so it was not undone. Check the target. If the tool has acted, run "
-                    + "`coordination runs undo`, and otherwise add --by-hand."
-                : null,
-            effects.Find(effect => effect is { IsInDoubt: true, HasErrorResult: false }) is { } open
-                ? $"The effect '{open.Tool}' may not have happened, so it was not undone. Resolve it, and run `coordination runs undo`."
-                : null,
-        ];
-        if (string.Join(' ', problems.OfType<string>()) is { Length: > 0 } problem)
+        if (effects.Find(effect => effect.IsInDoubt) is { } open)
         {
-            throw new PermanentFailure(problem, ReasonCode.InDoubt);
+            var doubt = open.HasErrorResult
+                ? $"The tool '{open.Tool}' has answered its call {open.Key} with an error"
+                : $"The effect '{open.Tool}' may not have happened";
+            throw new PermanentFailure($"{doubt}, so it was not undone. Resolve it, and run `coordination runs undo`.", ReasonCode.InDoubt);
         }
     }
 

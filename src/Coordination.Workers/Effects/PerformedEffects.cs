@@ -80,9 +80,8 @@ public sealed class PerformedEffect
     /// <inheritdoc cref="EffectTool.Id"/>
     internal string ToolId => state.Tool;
 
-    /// <summary>Whether an MCP tool has answered with an error, which proves neither that it has acted nor that it has not.</summary>
-    internal bool HasErrorResult =>
-        McpToolName.ServerOf(Tool) is not null && UntrustedJson.Parse(result)?.At("isError").ValueKind == JsonValueKind.True;
+    /// <inheritdoc cref="EffectState.HasErrorResult"/>
+    internal bool HasErrorResult => state.HasErrorResult(result);
 
     /// <summary>Whether no call of it can still take effect after its undo. A repeated idempotent call does not keep a lost one from arriving late.</summary>
     internal bool IsSettled =>

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Coordination.Contracts;
 
 namespace Coordination.Workers;
 

@@ -37,9 +37,13 @@ public abstract partial class An_agent
     public async Task Accepts_a_conversion_that_leaves_its_locks_as_they_are() =>
         (await WireAsync(AccountId.ToUpperInvariant(), plan => plan.Locks("amount/{/amount}"))).Status.ShouldBe(RunInfo.Completed);
 
-    private async Task<RunInfo> WireAsync(string account, Action<PlanBuilder> settings)
+    [Fact]
+    public async Task Refuses_a_decimal_with_a_trailing_zero_in_a_lock() =>
+        (await WireAsync(AccountId, plan => plan.Locks("amount/{/amount}"), "\"12.50\"")).Reason.ShouldBe(ReasonCode.ContractInvalid);
+
+    private async Task<RunInfo> WireAsync(string account, Action<PlanBuilder> settings, string amount = "12.5")
     {
-        var input = JsonElement.Parse($$"""{"port":{{target.Port}},"name":"honest","account":"{{account}}","amount":12.5}""");
+        var input = JsonElement.Parse($$"""{"port":{{target.Port}},"name":"honest","account":"{{account}}","amount":{{amount}} }""");
         var plan = Plan.Named("wire");
         plan.AddStep("wire", new AgentContract<JsonElement, string>("wire"), input);
         settings(plan.Decision("trio", "Pay?", Verdict.Pay));

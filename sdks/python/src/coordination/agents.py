@@ -3,6 +3,7 @@
 import inspect
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
+from decimal import Decimal
 from typing import Any, Generic, Literal, TypeAlias, TypedDict, TypeVar, Unpack, get_type_hints
 
 from pydantic import ValidationError
@@ -26,6 +27,8 @@ Execution: TypeAlias = Callable[[In, Context], Awaitable[Out]]
 Compensation: TypeAlias = Callable[[In, Out, Context], Awaitable[None]]
 CleanUp: TypeAlias = Callable[[In, list[PastEffect], Context], Awaitable[None]]
 Undo = TypeVar("Undo", bound=Callable[[PastEffect, str], object])
+
+_MAX_DIGITS = 200
 
 
 class AgentOptions(TypedDict, total=False):
@@ -119,7 +122,9 @@ class Agent(Generic[In, Out]):
         except ValidationError as error:
             raise InvalidInput(faults(error)) from None
         if start.get("reportsInput"):
-            await current_scope().request("input", value=_effects.arguments(value)["args"])
+            written = _effects.arguments(value)["args"]
+            normalized = _without_trailing_zeros(dump(value, mode="python"), written)
+            await current_scope().request("input", value=written, normalized=normalized)
         match start["method"]:
             case "execute":
                 return self._written(await self.function(value, context))
@@ -144,6 +149,18 @@ class Agent(Generic[In, Out]):
         except ValidationError as error:
             message = f"The output of {self.contract.name} does not fit its type: {faults(error)}"
             raise PermanentFailure(message, "CONTRACT_INVALID") from None
+
+
+def _without_trailing_zeros(value: object, written: Json) -> Json:
+    """`Decimal` keeps the digits that it was given, so one amount could otherwise name several locks."""
+    if isinstance(value, Decimal) and isinstance(written, str) and abs(value.adjusted()) < _MAX_DIGITS:
+        text = format(value, "f")
+        return text.rstrip("0").rstrip(".") if "." in text else text
+    if isinstance(value, dict) and isinstance(written, dict):
+        return {name: _without_trailing_zeros(value.get(name), member) for name, member in written.items()}
+    if isinstance(value, list | tuple) and isinstance(written, list):
+        return list(map(_without_trailing_zeros, value, written))
+    return written
 
 
 def _past_effect(described: JsonObject) -> PastEffect:
