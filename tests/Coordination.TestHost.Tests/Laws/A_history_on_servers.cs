@@ -31,7 +31,10 @@ public sealed class A_history_on_servers
     {
         await using var installation = await ServerInstallation.StartAsync();
 
-        var trial = await Trial.RunAsync(new History(Seed: 0, Installation.KeepEnded, [.. A_saga.Histories.Values]), installation);
+        var trial = await Trial.RunAsync(
+            new History(Seed: 0, Installation.KeepEnded, [.. A_saga.Histories.Values, .. A_saga.Hazards.Values]),
+            installation
+        );
 
         Assert.True(trial.Violation is null, $"{trial}");
     }

@@ -1,3 +1,4 @@
+using Coordination.Testing;
 using Coordination.Workers;
 
 namespace Coordination.TestHost.Tests.Laws;
@@ -78,13 +79,17 @@ internal sealed class Generator
     }
 
     public static History Draw(int seed) =>
-        new(seed, KeepConversations: TimeSpan.FromDays(seed % 2 == 0 ? 10 : 60), new Generator(seed).DrawOperations())
+        new(
+            seed,
+            KeepConversations: TimeSpan.FromDays(seed % 2 == 0 ? 10 : 60),
+            new Generator(seed).DrawOperations(TestDefaults.OfSeed(seed))
+        )
         {
             KeepsAnswers = seed % 2 == 0 ? Channel.Handwritten : Channel.Hosted,
             UsesHttp = seed % 3 == 0,
         };
 
-    private List<Operation> DrawOperations()
+    private List<Operation> DrawOperations(string defaults)
     {
         var moves = Table.SelectMany(move => Enumerable.Repeat(move.Draw, move.Weight)).ToArray();
         operations.Add(random.Next(5) > 0 ? new Send(New()) : Lose());
@@ -110,6 +115,8 @@ internal sealed class Generator
         foreach (var last in requests.Where(request => request.IsTurn).Reverse().DistinctBy(request => request.Channel).ToList())
             operations.Add(new Send(AskAgain(last)));
         operations.Add(Saga.Draw(random));
+        if (defaults == TestDefaults.Newest)
+            operations.Add(Saga.DrawHazard(random));
         return operations;
     }
 

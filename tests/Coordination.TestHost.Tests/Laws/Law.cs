@@ -121,4 +121,7 @@ internal enum Outcome
     RerunRefused,
     Regenerated,
     RegenerationRefused,
+    FallbackStopped,
+    MailNotRepeated,
+    ChargeInFlightFinished,
 }

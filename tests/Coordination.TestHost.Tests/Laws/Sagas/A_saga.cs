@@ -1,3 +1,5 @@
+using Coordination.Testing;
+
 namespace Coordination.TestHost.Tests.Laws;
 
 /// <summary>The shortest histories in which an act must be undone or listed. <see cref="A_history_on_servers"/> runs them too.</summary>
@@ -20,10 +22,24 @@ public sealed class A_saga
             ["is wholly undone if it is cancelled between two messages"] = new(Move.Charge, Move.CallCharge) { StoppedBefore = 3 },
         };
 
+    internal static Dictionary<string, Saga> Hazards { get; } =
+        new()
+        {
+            ["does not fall back while its child's wire stands"] = new(Move.Charge, Move.FallBack),
+            ["sends one mail although a refusal follows it"] = new(Move.Charge, Move.Mail),
+            ["undoes a charge that is in flight when it is cancelled"] = new(Move.AbortableCharge) { StoppedAfter = 0 },
+        };
+
     public static TheoryData<string> Names => [.. Histories.Keys];
+
+    public static TheoryData<string> HazardNames => [.. Hazards.Keys];
 
     [Theory, MemberData(nameof(Names))]
     public Task Keeps_the_laws(string name) => RunAsync(new History(Seed: 0, Installation.KeepEnded, [Histories[name]]));
+
+    [Theory, MemberData(nameof(HazardNames))]
+    public Task Under_the_newest_defaults(string name) =>
+        RunAsync(new History(Seed: 0, Installation.KeepEnded, [Hazards[name]]) { Defaults = TestDefaults.Newest });
 
     [Theory, InlineData(false), InlineData(true)]
     public Task Keeps_the_laws_if_it_expires_before_any_of_its_messages(bool fails)

@@ -14,6 +14,7 @@ internal sealed record Saga(params Move[] Moves) : Operation
     private const int MessagesPerRun = 3;
 
     private static readonly Move[] Acts = [Move.Charge, Move.Wire, Move.CallCharge, Move.CallBoth, Move.CallDebit, Move.CallBare];
+    private static readonly Move[] Hazards = [Move.FallBack, Move.Mail, Move.AbortableCharge];
 
     /// <summary>The number of payments before the one during which it is stopped.</summary>
     public int? StoppedAfter { get; init; }
@@ -48,6 +49,18 @@ internal sealed record Saga(params Move[] Moves) : Operation
         static bool IsCall(Move move) => move is not (Move.Charge or Move.Wire or Move.Fail);
     }
 
+    /// <summary>Draws a saga whose last move is safe only under the newest defaults.</summary>
+    public static Saga DrawHazard(Random random)
+    {
+        var earlier = random.GetItems(Acts, random.Next(3));
+        var last = Hazards[random.Next(Hazards.Length)];
+        return new([.. earlier, last])
+        {
+            StoppedAfter = last == Move.AbortableCharge ? earlier.Length + earlier.Count(move => move == Move.CallBoth) : null,
+            IsTurn = random.Next(2) == 0,
+        };
+    }
+
     public override async Task ApplyAsync(Trial trial)
     {
         var (installation, input) = (trial.Installation, SagaAgents.InputOf(Moves));
@@ -64,6 +77,8 @@ internal sealed record Saga(params Move[] Moves) : Operation
                 await StopAtAsync(trial, id, reached, release);
             else if (Moves.Contains(Move.Pause) || Moves.Contains(Move.Abandon))
                 await StopInPauseAsync(trial, id);
+            else if (Moves.Contains(Move.Mail))
+                await StopAfterMailAsync(trial, id);
         }
         finally
         {
@@ -71,6 +86,7 @@ internal sealed record Saga(params Move[] Moves) : Operation
         }
 
         var run = await EndAsync(installation, id);
+        CheckHazards(trial, run);
         var stands = await CheckAccountAsync(trial, run);
         if (api is not null)
             await RegenerateAsync(trial, api, chat, run, stands);
@@ -149,12 +165,38 @@ internal sealed record Saga(params Move[] Moves) : Operation
             await trial.People.CancelAsync(id, "customer", cancellationToken: Token);
     }
 
+    /// <summary>Leaves the worker time for a retry, and cancels the saga instead of answering its question.</summary>
+    private static async Task StopAfterMailAsync(Trial trial, Guid id)
+    {
+        var installation = trial.Installation;
+        await installation.SettleAsync(async () => await trial.People.GetQuestionsAsync(id, Token) is [_], Token);
+        await installation.PassAsync(SagaAgents.Deadline / 2);
+        await trial.People.CancelAsync(id, "customer", cancellationToken: Token);
+    }
+
+    private void CheckHazards(Trial trial, RunInfo run)
+    {
+        int Standing(string tool) => trial.Installation.Till.Count(run.RunId, tool, refunded: false);
+
+        Books.Require(Standing(Till.Wallet) == 0, Law.NoActIsForgotten, "The saga has paid from the wallet beside its child's wire.");
+        Books.Require(Standing(Till.Mail) <= 1, Law.ARepeatIsTheSameRequest, $"The saga has sent {Standing(Till.Mail)} mails.");
+        Books.Require(
+            !Moves.Contains(Move.AbortableCharge)
+                || !run.StandingActs.Any(act => act.Contains("charge@1 (in doubt)", StringComparison.Ordinal)),
+            Law.WhatIsOwedCanBePaidBack,
+            "The saga's cancellation has left its charge in doubt."
+        );
+        trial.Oracle.Saw(Outcome.FallbackStopped, Moves.Contains(Move.FallBack));
+        trial.Oracle.Saw(Outcome.MailNotRepeated, Standing(Till.Mail) == 1);
+        trial.Oracle.Saw(Outcome.ChargeInFlightFinished, Moves.Contains(Move.AbortableCharge));
+    }
+
     /// <summary>Returns whether an act stands.</summary>
     private async Task<bool> CheckAccountAsync(Trial trial, RunInfo run)
     {
         var (till, id) = (trial.Installation.Till, run.RunId);
         var (charges, wires) = (till.Count(id, Till.Charge, refunded: false), till.Count(id, Till.Wire, refunded: false));
-        var refunds = till.Count(id, Till.Charge, refunded: true);
+        var (refunds, mails) = (till.Count(id, Till.Charge, refunded: true), till.Count(id, Till.Mail, refunded: false));
         var state =
             $"The saga is {run.Status} with the standing acts [{string.Join(", ", run.StandingActs)}], "
             + $"and the bank has {charges} charges, {refunds} refunded ones and {wires} wires.";
@@ -173,11 +215,12 @@ internal sealed record Saga(params Move[] Moves) : Operation
         var running = Moves.Count(move => move == Move.Submit);
         Books.Require(charges == 0 && run.NotCompensated.Count == 0, Law.WhatIsOwedCanBePaidBack, state);
         Books.Require(
-            (Listed(": wire@1"), Listed("shared record"), Listed("still runs")) == (wires, debits.Count, running),
+            (Listed(": wire@1"), Listed(": mail@1"), Listed("shared record"), Listed("still runs"))
+                == (wires, mails, debits.Count, running),
             Account,
             state
         );
-        Books.Require(run.StandingActs.Count == wires + debits.Count + running, Account, state);
+        Books.Require(run.StandingActs.Count == wires + mails + debits.Count + running, Account, state);
         var tree = new RunTreeReads(reads);
         var rows = await tree.StandingAsync(id, Token);
         Books.Require(

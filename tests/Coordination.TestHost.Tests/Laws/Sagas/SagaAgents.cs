@@ -33,6 +33,15 @@ internal enum Move
 
     /// <summary>Calls a child run that pauses, and stops waiting for it.</summary>
     Abandon,
+
+    /// <summary>Calls a child run that wires and fails, and then pays from a wallet.</summary>
+    FallBack,
+
+    /// <summary>An irreversible effect that sends a mail unseen, and is then refused by a log service.</summary>
+    Mail,
+
+    /// <summary>A charge that passes on its cancellation token.</summary>
+    AbortableCharge,
     Pause,
     Fail,
 }
@@ -89,17 +98,37 @@ internal static class SagaAgents
                         context.CallAsync(name, Bare, InputOf(Move.Pause), token),
                         context.SleepAsync(TimeSpan.FromSeconds(1), token)
                     ),
+                    Move.FallBack => FallBackAsync(),
+                    Move.Mail => context.Effect(
+                        Till.Mail,
+                        EffectClass.Irreversible,
+                        null,
+                        (_, abort) => till.MailAsync(context.RootRunId, abort)
+                    ),
+                    Move.AbortableCharge => PayAsync(Till.Charge, isAbortable: true),
                     Move.Pause => context.SleepAsync(2 * Deadline, token),
                     _ => throw new PermanentFailure("The order is invalid."),
                 }
             );
 
-            Task PayAsync(string tool) =>
+            Task PayAsync(string tool, bool isAbortable = false) =>
                 context.Effect(
                     new EffectTool(tool, EffectClass.Keyed) { Scope = ["name"] },
                     new { name },
-                    (key, _) => till.PayAsync(context.RootRunId, tool, key)
+                    (key, abort) => till.PayAsync(context.RootRunId, tool, key).WaitAsync(isAbortable ? abort : default)
                 );
+
+            async Task FallBackAsync()
+            {
+                try
+                {
+                    await context.CallAsync(name, Bare, InputOf(Move.Wire, Move.Fail), token);
+                }
+                catch (RunFailure)
+                {
+                    await PayAsync(Till.Wallet);
+                }
+            }
 
             Task DebitAsync()
             {

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Net;
+using Coordination.Workers;
 
 namespace Coordination.TestHost.Tests.Laws;
 
@@ -7,6 +9,8 @@ internal sealed class Till
 {
     public const string Charge = "charge";
     public const string Wire = "wire";
+    public const string Wallet = "wallet";
+    public const string Mail = "mail";
 
     private readonly ConcurrentDictionary<string, (Guid Root, string Tool)> payments = new();
     private readonly ConcurrentDictionary<string, bool> refunds = new();
@@ -35,6 +39,16 @@ internal sealed class Till
         return delay is var (count, reached, reply) && payments.Count == count && reached.TrySetResult() ? reply : Task.CompletedTask;
     }
 
+    /// <summary>Sends a mail, which has no idempotency key, and then fails to log it. Nothing leaves the process.</summary>
+    public async Task MailAsync(Guid root, CancellationToken token)
+    {
+        await PayAsync(root, Mail, key: $"{Guid.NewGuid()}");
+        using var http = new HttpMessageInvoker(new EffectHttpHandler(new BusyLog()));
+        using var request = new HttpRequestMessage(HttpMethod.Post, "http://log.invalid/");
+        using var response = await http.SendAsync(request, token);
+        response.EnsureSuccessStatusCode();
+    }
+
     public Task RefundAsync(string key)
     {
         refunds[key] = true;
@@ -44,4 +58,10 @@ internal sealed class Till
     /// <summary>Counts the payments of a run tree.</summary>
     public int Count(Guid root, string tool, bool refunded) =>
         payments.Count(payment => payment.Value == (root, tool) && refunds.ContainsKey(payment.Key) == refunded);
+
+    private sealed class BusyLog : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            Task.FromResult(new HttpResponseMessage(HttpStatusCode.TooManyRequests));
+    }
 }
