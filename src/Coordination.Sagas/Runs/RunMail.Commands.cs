@@ -51,26 +51,29 @@ internal sealed partial class RunMail
     private static TimeSpan TimeOf(RunAction command) =>
         command is RunAction.Dispatch step ? step.Timeout : ((RunAction.Compensate)command).Timeout;
 
-    private static ExecuteStep Execute(RunState run, RunAction.Dispatch step, bool isExternal) =>
-        new()
+    private static ExecuteStep Execute(RunState run, RunAction.Dispatch step, bool isExternal)
+    {
+        var planned = run.Plan.Steps.First(s => s.Id == step.StepId);
+        return new()
         {
             RunId = run.RunId,
             StepId = step.StepId,
             Attempt = step.Attempt,
             AgentType = run[step.StepId].AgentType,
             Contract = BodyContract.Of(
-                run.Plan.Steps.First(s => s.Id == step.StepId).Contract ?? run[step.StepId].Contract,
+                planned.Contract ?? run[step.StepId].Contract,
                 step.Input,
                 hasRecords: !isExternal && run[step.StepId].Records is not null
             ),
             Input = step.Input,
-            OmittedInput = run.Plan.Steps.First(s => s.Id == step.StepId).OmittedInput,
+            OmittedInput = planned.OmittedInput,
             TimeoutMs = Milliseconds(step.Timeout),
             Answers = step.Answers,
             Decision = step.Decision,
-            Retry = run.Plan.Steps.First(s => s.Id == step.StepId).Retry,
-            LockTemplates = LockTemplatesOf(run.Plan.Steps.First(s => s.Id == step.StepId)),
+            Retry = planned.Retry,
+            LockTemplates = LockTemplatesOf(planned),
         };
+    }
 
     private static string[]? LockTemplatesOf(PlanStep step) =>
         (step.Locks ?? []).Concat(step.Records ?? []).Where(name => LockNames.Pointers(name).Any()).ToArray() is [_, ..] templates

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
@@ -7,7 +6,7 @@ namespace Coordination.Workers;
 public abstract partial class AgentContext
 {
     /// <summary>The plans of the child runs that were requested under a time limit, by name.</summary>
-    private readonly ConcurrentDictionary<string, RunPlan> limitedChildren = new(StringComparer.Ordinal);
+    private readonly SmallDictionary<string, RunPlan> limitedChildren = new(StringComparer.Ordinal);
 
     /// <summary>
     /// Lets the step act, whatever a child run has left or still does. Under the defaults 0.7, a step otherwise fails before its next act if a child run

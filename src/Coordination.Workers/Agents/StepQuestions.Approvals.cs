@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
 
@@ -10,13 +9,13 @@ internal sealed partial class StepQuestions
 {
     private const string ApprovalPrefix = "approval:";
 
-    private readonly ConcurrentDictionary<string, int> approvals = new(StringComparer.Ordinal);
+    private readonly SmallDictionary<string, int> approvals = new(StringComparer.Ordinal);
 
     /// <summary>The assignee and the default of each tool that has a <see cref="ToolApproval"/>.</summary>
-    private readonly ConcurrentDictionary<string, QuestionTerms> declared = new(StringComparer.Ordinal);
+    private readonly SmallDictionary<string, QuestionTerms> declared = new(StringComparer.Ordinal);
 
     /// <summary>The calls that a person has approved for a framework, and that it has not made yet.</summary>
-    private readonly ConcurrentDictionary<(string CallId, string QuestionId), bool> grants = [];
+    private readonly SmallDictionary<(string CallId, string QuestionId), bool> grants = [];
 
     /// <summary>Notes the terms for a function that is also marked as requiring approval. Only a person can approve that, so a default of true is dropped.</summary>
     public void Declare(string tool, QuestionTerms terms) =>

@@ -51,14 +51,28 @@ internal sealed class ObjectGraph
         }
 
         var (value, at) = (member.Get(owner), $"{path}.{member.Name}");
-        // An annotation on a record's positional parameter is in the schema, but Validator looks at properties only.
-        var onParameter =
-            member.AssociatedParameter?.AttributeProvider?.GetCustomAttributes(inherit: true).OfType<ValidationAttribute>() ?? [];
-        var results = new List<ValidationResult>();
-        Validator.TryValidateValue(value, new ValidationContext(owner) { DisplayName = member.Name }, results, onParameter);
-        var faults = results.Select(result => $"{at}: {result.ErrorMessage}");
-        var declared = member.AttributeProvider is PropertyInfo property ? nullability.Create(property) : null;
+        var faults = ParameterFaults(owner, member, value, at);
+        // Only a collection needs the declared nullability, which is costly to read.
+        var declared =
+            value is IEnumerable and not string && member.AttributeProvider is PropertyInfo property ? nullability.Create(property) : null;
         return value is null ? faults : faults.Concat(Of(value, at, declared));
+    }
+
+    /// <summary>An annotation on a record's positional parameter is in the schema, but Validator looks at properties only.</summary>
+    private static IEnumerable<string> ParameterFaults(object owner, JsonPropertyInfo member, object? value, string path)
+    {
+        if (
+            member.AssociatedParameter?.AttributeProvider is not { } parameter
+            || !parameter.IsDefined(typeof(ValidationAttribute), inherit: true)
+        )
+        {
+            return [];
+        }
+
+        var results = new List<ValidationResult>();
+        var annotations = parameter.GetCustomAttributes(inherit: true).OfType<ValidationAttribute>();
+        Validator.TryValidateValue(value, new ValidationContext(owner) { DisplayName = member.Name }, results, annotations);
+        return results.Select(result => $"{path}: {result.ErrorMessage}");
     }
 
     private IEnumerable<string> OfItem(object? item, string path, JsonTypeInfo collection, NullabilityInfo? declared)

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -27,7 +26,7 @@ internal sealed class PromptHasher
     private readonly List<HashedPrompt> candidates = [];
 
     /// <summary>The messages of forwarded requests, by the hash of their JSON.</summary>
-    private readonly ConcurrentDictionary<UInt128, OutlinePart> forwarded = [];
+    private readonly SmallDictionary<UInt128, OutlinePart> forwarded = [];
 
     public static PromptHasher Of(EffectSession session) => OfSessions.GetValue(session, _ => new PromptHasher());
 

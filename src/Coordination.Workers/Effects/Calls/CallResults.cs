@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
 using Coordination.Contracts;
 
@@ -8,7 +7,7 @@ namespace Coordination.Workers;
 internal sealed class CallResults(StepJournal journal)
 {
     /// <summary>The results of this execution's calls that the journal cannot restore, by key.</summary>
-    private readonly ConcurrentDictionary<string, object?> originals = new(StringComparer.Ordinal);
+    private readonly SmallDictionary<string, object?> originals = new(StringComparer.Ordinal);
 
     /// <summary>Notes the result of a call whose outcome has been recorded.</summary>
     public void Returned<T>(EffectIntent intent, JournalRecord outcome, T result)

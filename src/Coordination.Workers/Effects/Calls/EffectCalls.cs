@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.ExceptionServices;
 using Coordination.Contracts;
@@ -26,7 +25,7 @@ internal sealed class EffectCalls(
     private readonly BackendGate backends = new(settings, models, failures, suspension);
     private readonly RequestJournal requests = new(settings, journal, ledger, warn);
     private readonly CallOutcomes outcomes = new(settings, journal, ledger, failures);
-    private readonly ConcurrentDictionary<PlannedCall, Task> finishing = new(ReferenceEqualityComparer.Instance);
+    private readonly SmallDictionary<PlannedCall, Task> finishing = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>Completes when the calls have ended that may finish although the attempt is stopped.</summary>
     public Task Finished => Task.WhenAll(finishing.Values);

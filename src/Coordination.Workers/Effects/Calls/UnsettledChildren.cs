@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
 
 namespace Coordination.Workers;
@@ -14,7 +13,7 @@ internal sealed class UnsettledChildren(EffectSession session)
     private const string AcceptanceName = "AcceptStandingActs";
     private const int MaxNamed = 10;
 
-    private readonly ConcurrentDictionary<string, bool> votes = new(StringComparer.Ordinal);
+    private readonly SmallDictionary<string, bool> votes = new(StringComparer.Ordinal);
 
     /// <summary>Whether this execution has requested a child run.</summary>
     private volatile bool hasCalled;

@@ -12,13 +12,13 @@ namespace Coordination.Workers;
 internal sealed class RecordedNotes(StepJournal journal)
 {
     /// <summary>By key, the notes of each request's last try. A step without a history has only the number 0.</summary>
-    private readonly ConcurrentDictionary<string, ConcurrentDictionary<int, JournalRecord>> notes = new(StringComparer.Ordinal);
+    private readonly SmallDictionary<string, ConcurrentDictionary<int, JournalRecord>> notes = new(StringComparer.Ordinal);
 
     /// <summary>The keys of the calls that a person has resolved since their last try.</summary>
-    private readonly ConcurrentDictionary<string, bool> resolved = new(StringComparer.Ordinal);
+    private readonly SmallDictionary<string, bool> resolved = new(StringComparer.Ordinal);
 
     /// <summary>The request that has got the notes of one which a changed path has left behind.</summary>
-    private readonly ConcurrentDictionary<int, int> heirs = [];
+    private readonly SmallDictionary<int, int> heirs = [];
 
     /// <summary>Loads large notes at once, because a recorded failure is delivered without a wait.</summary>
     public async Task LoadAsync(IEnumerable<JournalRecord> records)

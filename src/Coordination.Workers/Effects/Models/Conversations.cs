@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
@@ -9,7 +8,7 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class Conversations
 {
-    private readonly ConcurrentDictionary<string, Origin> origins = new(StringComparer.Ordinal);
+    private readonly SmallDictionary<string, Origin> origins = new(StringComparer.Ordinal);
 
     public StoredResponses Stored { get; } = new();
 

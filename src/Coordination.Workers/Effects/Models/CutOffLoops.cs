@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
@@ -10,7 +9,7 @@ namespace Coordination.Workers;
 internal sealed class CutOffLoops(StepFailures failures)
 {
     /// <summary>The calls whose results no model has seen yet, by id.</summary>
-    private readonly ConcurrentDictionary<string, FunctionInvocationContext> calls = new(StringComparer.Ordinal);
+    private readonly SmallDictionary<string, FunctionInvocationContext> calls = new(StringComparer.Ordinal);
 
     public void NoteCall(FunctionInvocationContext? call)
     {

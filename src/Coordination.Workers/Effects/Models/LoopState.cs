@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
 using Microsoft.Extensions.AI;
 
@@ -11,7 +10,7 @@ namespace Coordination.Workers;
 internal sealed class LoopState(EffectSession session)
 {
     /// <summary>The keys of the calls that have set <see cref="FunctionInvocationContext.Terminate"/>.</summary>
-    private readonly ConcurrentDictionary<string, bool> ending = new(StringComparer.Ordinal);
+    private readonly SmallDictionary<string, bool> ending = new(StringComparer.Ordinal);
 
     /// <summary>Reads what the executions that the journal has loaded have recorded, and returns this object.</summary>
     public LoopState Load()

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
@@ -46,7 +45,7 @@ internal sealed class StoredResponses
     /// <summary>Begins the ids of OpenAI's Responses.</summary>
     public const string ResponsesPrefix = "resp_";
 
-    public ConcurrentDictionary<string, StoredResponse> ById { get; } = new(StringComparer.Ordinal);
+    public SmallDictionary<string, StoredResponse> ById { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The id in the session of a hosted agent.</summary>
     public string? OfSession { get; set; }
