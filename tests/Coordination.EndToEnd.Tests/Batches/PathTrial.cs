@@ -30,7 +30,11 @@ internal sealed partial class PathTrial(Fleet fleet, int seed)
             SELECT to_jsonb(c) - 'owner' || jsonb_build_object('message', convert_from(message, 'UTF8'))
             FROM coordination.step_claim c WHERE run_id = @run ORDER BY step_id, attempt
             """,
-        "SELECT to_jsonb(j) - '{worker,hash,duration_ms}'::text[] FROM coordination.effect_journal j WHERE run_id = @run ORDER BY seq",
+        """
+            SELECT to_jsonb(j) - '{worker,hash,duration_ms}'::text[]
+              || jsonb_build_object('args', convert_from(args, 'UTF8'), 'result', convert_from(result, 'UTF8'))
+            FROM coordination.effect_journal j WHERE run_id = @run ORDER BY seq
+            """,
         "SELECT to_jsonb(message_type) FROM coordination.outbox WHERE group_id = @run ORDER BY id",
         """
             SELECT jsonb_build_array(endpoint, reason, message_type, attempts) FROM coordination.dead_letter WHERE group_id = @run

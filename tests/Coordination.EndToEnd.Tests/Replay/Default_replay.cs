@@ -97,9 +97,10 @@ public sealed partial class Default_replay(DefaultReplayHost host) : ReplayContr
     [Fact]
     public async Task Pays_for_no_model_call_while_a_step_is_held()
     {
+        // A prompt that differs only in a UUID would keep its answer.
+        var executions = 0;
         var run = await Fleet.SubmitAsync(
-            async (context, _) =>
-                await ActAsync(context, "", tool: await EchoAsync(context, $"t{Guid.NewGuid():N}")) + await NextAsync(context)
+            async (context, _) => await ActAsync(context, "", tool: await EchoAsync(context, $"t{++executions}")) + await NextAsync(context)
         );
         await ChatAsync(run, "");
         await AnswerAsync(run, "retry");
@@ -113,6 +114,8 @@ public sealed partial class Default_replay(DefaultReplayHost host) : ReplayContr
     [Fact]
     public async Task Repeats_an_irreversible_call_whose_wait_does_not_fit_its_timeout_and_reports_that()
     {
+        // Later defaults leave the call in doubt.
+        await using var older = Fleet = await Messages.Listeners.CreateAsync(onServers: false, defaults: "0.6");
         var mail = new EffectTool("mail", EffectClass.Irreversible) { Timeout = TimeSpan.FromSeconds(10) };
         var run = await Fleet.SubmitAsync((context, _) => context.Effect(mail, null, async (_, _) => Log(await NextAsync(context))));
         await ChatAsync(run, "hello");

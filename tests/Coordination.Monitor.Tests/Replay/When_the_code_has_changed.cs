@@ -45,7 +45,7 @@ public sealed class When_the_code_has_changed(Recorder recorder) : IClassFixture
         difference.Recorded.ShouldEndWith("rrr Be kind.\"");
         difference.Actual.ShouldEndWith("rrr Be brief.\"");
         (unknown.Call, unknown.Recorded).ShouldBe(("model@1", "(not kept)"));
-        unknown.Message.ShouldContain("AgentOptions.KeepPrompts");
+        unknown.Message.ShouldContain("option KeepPrompts in C#");
         difference.Message.ShouldNotContain("had not ended");
     }
 

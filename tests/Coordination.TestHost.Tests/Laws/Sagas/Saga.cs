@@ -213,7 +213,8 @@ internal sealed record Saga(params Move[] Moves) : Operation
             Token
         );
         var running = Moves.Count(move => move == Move.Submit);
-        Books.Require(charges == 0 && run.NotCompensated.Count == 0, Law.WhatIsOwedCanBePaidBack, state);
+        // A step stays listed while its mail is in doubt.
+        Books.Require(charges == 0 && run.NotCompensated.Count == mails, Law.WhatIsOwedCanBePaidBack, state);
         Books.Require(
             (Listed(": wire@1"), Listed(": mail@1"), Listed("shared record"), Listed("still runs"))
                 == (wires, mails, debits.Count, running),
