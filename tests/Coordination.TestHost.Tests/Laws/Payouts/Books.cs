@@ -91,6 +91,9 @@ internal sealed class Books(Installation installation, Oracle oracle, string pay
             var effects = await services.GetRequiredService<EffectClient>().ListAsync(run, "indoubt", cancellationToken: Token);
             foreach (var effect in effects)
             {
+                // Otherwise the history's entry for this answer could pass for that of the next request.
+                if (run == entry.RunId)
+                    entry.AwaitChange();
                 var answer = new { verdict = entry.Payment!.Stands ? "did-not-happen" : "happened", result = "done" };
                 await services
                     .GetRequiredService<RunClient>()
