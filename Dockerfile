@@ -1,13 +1,13 @@
 # Four images: `host` is the program `coordination`; `triage`, `claims` and `claims-documents` are the programs of two samples.
 #   docker build --target host -t coordination .      (BuildKit, which is the default)
-FROM node:22-slim AS web
+FROM node:26-slim AS web
 WORKDIR /web
 COPY src/Coordination.Monitor/web/package.json src/Coordination.Monitor/web/package-lock.json src/Coordination.Monitor/web/.npmrc ./
 RUN --mount=type=cache,target=/npm npm ci --cache /npm --no-audit --no-fund
 COPY src/Coordination.Monitor/web/ ./
 RUN npm run build && node compress.mjs
 
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 ARG TARGETARCH
 # The tests run the analyzers, which would take much of this build's time.
 ENV NUGET_PACKAGES=/nuget RunAnalyzers=false
@@ -67,12 +67,12 @@ RUN --mount=type=cache,target=/nuget \
         dotnet publish samples/Claims/Claims.$service -c Release ${VERSION:+-p:Version=$VERSION} -o /out/claims/$service || exit; \
     done
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS claims
+FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS claims
 WORKDIR /app
 COPY --from=build-claims /out/claims/ ./
 USER $APP_UID
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS host
+FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS host
 WORKDIR /app
 COPY --from=build /out/host/ ./
 USER $APP_UID
@@ -92,7 +92,7 @@ COPY samples/Claims/documents/ /documents/
 USER $APP_UID
 CMD ["gateway", "--", "/venv/bin/python", "/documents/reader.py"]
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS triage
+FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS triage
 WORKDIR /app
 # A volume mounted here belongs to the program's user.
 RUN mkdir /data && chown "$APP_UID" /data

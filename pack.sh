@@ -17,7 +17,7 @@ Parts:
   npm     the TypeScript SDK
   all     all of these
 
-It needs the .NET SDK, Node.js 22 or later with npm, and zip for win-x64.
+It needs the .NET SDK, Node.js 26 or later with npm, and zip for win-x64.
 HELP
 }
 

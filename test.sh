@@ -16,13 +16,13 @@ on real RabbitMQ and PostgreSQL, a test of each guarantee in the README. The ser
 is available. Otherwise they are private processes, whose packages are installed with apt-get if they are missing (root or sudo).
 
 The following options make a Release build with the analyzers and the monitor's page, and check the formatting. They install
-Node.js, ShellCheck and, except for --check and --unit, Chromium, its fonts, PgBouncer, nginx and Python's pika with apt-get if these
+ShellCheck and, except for --check and --unit, Chromium, its fonts, PgBouncer, nginx and Python's pika with apt-get if these
 are missing. All but --check also install promtool. The tests against a real model server, which --all and the suites "wide" and "models" include, use the llama-server in
 COORDINATION_LLAMA_SERVER or on the PATH. Without one, micromamba installs it from conda-forge into artifacts/llama (1 GB).
 These options also check and test both SDKs. Unless COORDINATION_PYTHON and COORDINATION_PYTHON_LANGGRAPH name interpreters,
 micromamba installs the two environments of sdks/python into artifacts/python and artifacts/python-langgraph (600 MB).
-Unless COORDINATION_NODE and COORDINATION_NODE_NEWEST name programs with npm in their folders, it installs Node.js 22 and 26 into
-artifacts/node and artifacts/node-newest (300 MB). Except for --check, it installs Helm and kubectl into artifacts/kubernetes
+Unless COORDINATION_NODE and COORDINATION_NODE_PREVIOUS name programs with npm in their folders, it installs Node.js 26 and 22 into
+artifacts/node and artifacts/node-previous (300 MB). Except for --check, it installs Helm and kubectl into artifacts/kubernetes
 unless they are on the PATH. They check the manual's links, and all but --check and --unit build the documentation site and read it
 in Chromium. Of several shards, the last does that.
 
@@ -175,14 +175,15 @@ docker_answers() {
 has_rabbitmq() { [ -x /usr/lib/rabbitmq/bin/rabbitmq-server ] || [ -x /opt/rabbitmq/sbin/rabbitmq-server ]; }
 has_postgresql() { command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null; }
 
-has_node() { node -e 'const [major, minor] = process.versions.node.split("."); process.exit(major * 1000 + +minor >= 20019 ? 0 : 1)' 2>/dev/null && command -v npm >/dev/null; }
+has_node() { node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null && command -v npm >/dev/null; }
 has_chromium() { [ -x "${COORDINATION_CHROMIUM:-$(command -v chromium-headless-shell || command -v chromium || echo none)}" ]; }
 
 # The page of the monitor is built by Node and tested in a browser.
 install_node() {
     has_node && return 0
-    install_packages "install Node.js 20.19 or later with npm: https://nodejs.org" nodejs npm
-    has_node || die "Node.js $(node --version 2>/dev/null || true) is too old to build the monitor's page: install 20.19 or later, https://nodejs.org"
+    install_sdk_node COORDINATION_NODE node 26
+    PATH=$(dirname "$sdk_node"):$PATH
+    has_node || die "the monitor's page needs Node.js 26 or later with npm: https://nodejs.org"
 }
 
 install_browser() {
@@ -351,8 +352,8 @@ check_python() (
 )
 check_typescript() (
     local programs=$PWD/tests/Coordination.Gateway.Tests/programs/typescript peers=$PWD/bench/Coordination.Bench/Peers/others
-    install_sdk_node COORDINATION_NODE node 22
-    install_sdk_node COORDINATION_NODE_NEWEST node-newest 26
+    install_sdk_node COORDINATION_NODE node 26
+    install_sdk_node COORDINATION_NODE_PREVIOUS node-previous 22
     PATH=$(dirname "$sdk_node"):$PATH
     cd sdks/typescript
     step typescript-packages npm ci --no-audit --no-fund
@@ -449,7 +450,7 @@ test_only_page() { lint_page; test_page; }
 side_by_side() { { "$1" >&3 | "$2"; } 3>&1; }
 
 need_dotnet() {
-    command -v dotnet >/dev/null || die "no dotnet here. Install the .NET 10 SDK: https://dotnet.microsoft.com/download"
+    command -v dotnet >/dev/null || die "no dotnet here. Install the .NET 11 SDK: https://dotnet.microsoft.com/download"
     dotnet --version >/dev/null 2>&1 || { dotnet --version || true; die "the .NET SDK that global.json names is not installed"; }
     mkdir -p "$results"
 }

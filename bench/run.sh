@@ -22,7 +22,7 @@ esac
 if [[ $subcommand = peers || $subcommand = first-part ]]; then
     languages=$root/artifacts/bench-languages sdk=$root/sdks/typescript
     [ -x "$languages/bin/python" ] || micromamba create --yes --prefix "$languages" --override-channels --channel conda-forge \
-        nodejs=22 python=3.11 pydantic=2.14 openai=2.29 asyncpg >&2
+        nodejs=26 python=3.11 pydantic=2.14 openai=2.29 asyncpg >&2
     export PATH=$languages/bin:$PATH PYTHONPATH=$root/sdks/python/src
     (cd "$sdk" && { [ -d node_modules ] || npm ci --no-audit --no-fund; } && npm run --silent build) >&2
     mkdir -p "$built/others"

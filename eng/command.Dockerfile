@@ -1,7 +1,7 @@
 # The image of the command. Its context is a folder with one archive that pack.sh has written for the image's architecture:
 #   ./pack.sh artifacts/release linux-x64
 #   docker build --file eng/command.Dockerfile --tag coordination artifacts/release
-FROM mcr.microsoft.com/dotnet/runtime-deps:10.0
+FROM mcr.microsoft.com/dotnet/runtime-deps:11.0
 ARG ARCHIVE=coordination-*-linux-x64.tar.gz
 # Other images copy /coordination from here.
 ADD $ARCHIVE /

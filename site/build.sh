@@ -14,7 +14,7 @@ Builds the documentation site into artifacts/site, which any web server can serv
   --no-compile  takes the C# reference from the last Release build, instead of compiling the packages first
   --links       only checks the links, and the addresses in site/released-addresses.txt. COORDINATION_ACCEPT=1 adds the new ones to it
 
-It needs Git and the .NET SDK. Unless COORDINATION_NODE names Node.js 22.18 or later with npm in its folder, and COORDINATION_PYTHON
+It needs Git and the .NET SDK. Unless COORDINATION_NODE names Node.js 26 or later with npm in its folder, and COORDINATION_PYTHON
 a Python with Griffe, micromamba installs both from conda-forge into artifacts/site-tools.
 TEXT
 }
@@ -43,7 +43,7 @@ install_tools() {
     if ! { command -v "$node" && command -v "$python"; } >/dev/null; then
         [[ $node = "$tools"/* || $python = "$tools"/* ]] || die "COORDINATION_NODE or COORDINATION_PYTHON names no program"
         command -v micromamba >/dev/null || die "set COORDINATION_NODE and COORDINATION_PYTHON, or install micromamba, https://mamba.readthedocs.io"
-        micromamba create --yes --quiet --prefix "$tools" --override-channels --channel conda-forge nodejs=22 python=3.11 griffe=1.15
+        micromamba create --yes --quiet --prefix "$tools" --override-channels --channel conda-forge nodejs=26 python=3.11 griffe=1.15
     fi
     cmp -s package-lock.json node_modules/installed-lock.json && return
     npm ci --no-audit --no-fund

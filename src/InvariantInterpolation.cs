@@ -4,7 +4,7 @@ using System.Text;
 namespace System.Runtime.CompilerServices;
 
 // Makes interpolated strings use the invariant culture, so that keys, SQL and recorded texts do not depend on the application's culture.
-// Directory.Build.targets compiles this file into every .NET 10 project, and the compiler prefers a project's own type of this name to the runtime's.
+// Directory.Build.targets compiles this file into every .NET 11 project, and the compiler prefers a project's own type of this name to the runtime's.
 // It has no XML comment, because ASP.NET Core's OpenAPI generator fails on a type that several assemblies document.
 [InterpolatedStringHandler]
 internal ref struct DefaultInterpolatedStringHandler

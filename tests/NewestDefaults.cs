@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 
 namespace Coordination.Tests;
@@ -10,6 +11,7 @@ file static class NewestDefaults
 }
 
 /// <summary>For the tests of a program that names no defaults. They run after all others, because the variable belongs to the whole process.</summary>
+[SuppressMessage("Usage", "xUnit1073", Justification = "Every test project has this file, and only some use the collection.")]
 [CollectionDefinition(DisableParallelization = true)]
 public sealed class WithoutNamedDefaults : ICollectionFixture<WithoutNamedDefaults>, IDisposable
 {

@@ -53,10 +53,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v6
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - uses: actions/setup-node@v7
         with:
-          node-version: 22
+          node-version: 26
       - name: Install micromamba
         run: .github/scripts/install-micromamba.sh
       - name: Run the suite

@@ -24,10 +24,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v6
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - uses: actions/setup-node@v7
         with:
-          node-version: 22
+          node-version: 26
       - run: ./pack.sh artifacts/release all
       - name: Check that the tag names the commit's version
         run: .github/scripts/publish.sh artifacts/release check
@@ -61,7 +61,7 @@ jobs:
           path: artifacts/release
       - uses: actions/setup-node@v7
         with:
-          node-version: 22
+          node-version: 26
       - name: Complete a run and open the monitor
         run: .github/scripts/smoke-test.sh artifacts/release ${{ matrix.system }}
 
@@ -86,10 +86,10 @@ jobs:
           path: artifacts/release
       - uses: actions/setup-dotnet@v6
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - uses: actions/setup-node@v7
         with:
-          node-version: 22
+          node-version: 26
           registry-url: https://registry.npmjs.org
       - name: The repository's release
         env:

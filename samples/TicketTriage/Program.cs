@@ -33,7 +33,7 @@ static async Task<int> RunAsync(SampleOptions options, CancellationToken stop)
         var tickets = options is { Submits: true, Runaway: false, Dining: false } ? await ReadAsync(options, stop) : null;
         if (options is { AsksModel: true, Chat: { } chat } && await FindFaultAsync(chat, stop) is { } fault)
         {
-            await Console.Error.WriteLineAsync(fault);
+            await Console.Error.WriteLineAsync(fault, CancellationToken.None);
             return 2;
         }
 
@@ -48,7 +48,7 @@ static async Task<int> RunAsync(SampleOptions options, CancellationToken stop)
     }
     catch (Exception refused) when (refused is ServerRefusedException or InvalidDataException)
     {
-        await Console.Error.WriteLineAsync(refused.Message);
+        await Console.Error.WriteLineAsync(refused.Message, CancellationToken.None);
         return 2;
     }
     catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -128,7 +128,7 @@ static async Task<int> SubmitAsync(IHost host, SampleOptions options, IReadOnlyL
 {
     if (tickets.Count == 0)
     {
-        await Console.Error.WriteLineAsync($"{FileOf(options)} has no ticket: nothing was submitted.");
+        await Console.Error.WriteLineAsync($"{FileOf(options)} has no ticket: nothing was submitted.", CancellationToken.None);
         await host.StopAsync(CancellationToken.None);
         return 2;
     }
@@ -176,7 +176,8 @@ static async Task<int> SubmitAsync(IHost host, SampleOptions options, IReadOnlyL
     {
         await Console.Error.WriteLineAsync(
             $"The provider refused the key, the account or the model, so the rules decided instead: {refusal} "
-                + $"Check ${CommandLine.ChatKeyVariable} and --chat-model. Finished tickets are not read again."
+                + $"Check ${CommandLine.ChatKeyVariable} and --chat-model. Finished tickets are not read again.",
+            CancellationToken.None
         );
     }
 

@@ -35,7 +35,7 @@ public sealed class A_generated_client(ChatApplication desk)
         Dictionary<string, JsonElement> schemas = new()
         {
             ["python"] = JsonElement.Parse(await RunAsync(Python, "-c", Pydantic)),
-            ["zod"] = JsonElement.Parse(await RunAsync(NodeEnvironment.Oldest, "--input-type=module", "-e", Zod)),
+            ["zod"] = JsonElement.Parse(await RunAsync(NodeEnvironment.Current, "--input-type=module", "-e", Zod)),
             ["csharp"] = (await catalog.ResolveAsync(catalog.Get("orders"), TestContext.Current.CancellationToken)).Input!.Value,
         };
         var agents = schemas.Select(one => new ResolvedTool(new ServedTool(one.Key, "Orders.", null!), one.Value, one.Value));
@@ -58,9 +58,9 @@ public sealed class A_generated_client(ChatApplication desk)
                 )
         );
 
-        await RunAsync(NodeEnvironment.Oldest, "node_modules/.bin/openapi-typescript", json, "-o", types);
+        await RunAsync(NodeEnvironment.Current, "node_modules/.bin/openapi-typescript", json, "-o", types);
         await RunAsync(
-            NodeEnvironment.Oldest,
+            NodeEnvironment.Current,
             "node_modules/.bin/tsc",
             "--strict",
             "--noEmit",

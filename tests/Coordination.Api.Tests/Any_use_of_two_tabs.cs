@@ -12,7 +12,7 @@ public sealed class Any_use_of_two_tabs(ChatApplication desk)
     public async Task Ends_with_the_stored_conversation_in_both()
     {
         string[] arguments = [$"{desk.Url}agents/rich/chat", ApiApplication.Token("tabs"), $"{TestSeed.First(0)}", $"{Trials}"];
-        using var node = new Child([NodeEnvironment.Oldest, Path.Combine(ChatPage.Clients, "tabs.mjs"), .. arguments]);
+        using var node = new Child([NodeEnvironment.Current, Path.Combine(ChatPage.Clients, "tabs.mjs"), .. arguments]);
 
         (await node.ExitCodeAsync()).ShouldBe(0, node.Output);
 

@@ -26,10 +26,10 @@ public sealed class ShippedBroker : IAsyncLifetime
 
         broker = new ContainerBuilder("rabbitmq:4-management")
             .WithPortBinding(port, 5672)
-            .WithResourceMapping(Encoding.UTF8.GetBytes(definitions), "/run/coordination/definitions.json")
+            .WithResourceMapping(Encoding.UTF8.GetBytes(definitions), FilePath.Of("/run/coordination/definitions.json"))
             .WithResourceMapping(
                 await File.ReadAllBytesAsync(Path.Combine(folder, "coordination.conf")),
-                "/etc/rabbitmq/conf.d/20-coordination.conf"
+                FilePath.Of("/etc/rabbitmq/conf.d/20-coordination.conf")
             )
             .Build();
         await broker.StartAsync(TestContext.Current.CancellationToken);

@@ -29,7 +29,7 @@ public sealed class Disputed_refunds
         sample.ExitCode.ShouldBe(0, sample.Output);
         var line = sample.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)[^1];
         line.ShouldStartWith("summary ", customMessage: sample.Output);
-        var summary = JsonDocument.Parse(line["summary ".Length..]).RootElement;
+        var summary = JsonElement.Parse(line["summary ".Length..]);
         return (
             summary.GetProperty("disputed").GetInt32(),
             summary.GetProperty("paid").GetInt32(),

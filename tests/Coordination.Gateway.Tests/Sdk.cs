@@ -40,7 +40,7 @@ internal sealed record Sdk(string Name, string[] Interpreter, string[] Agents, s
 
     public static string[] TypeScript(string program, string? node = null) =>
         [
-            node ?? NodeEnvironment.Oldest,
+            node ?? NodeEnvironment.Current,
             "--import",
             Path.Combine(ManualBlock.Root, "sdks/typescript/tests/resolve.ts"),
             Path.Combine(ManualBlock.Root, "tests/Coordination.Gateway.Tests/programs/typescript", program),

@@ -48,13 +48,13 @@ public sealed class CertifyingBroker : IAsyncLifetime
             .WithPortBinding(management, 15672)
             .WithEnvironment("RABBITMQ_DEFAULT_USER", "root")
             .WithEnvironment("RABBITMQ_DEFAULT_PASS", "secret")
-            .WithResourceMapping(Encoding.UTF8.GetBytes(Configuration), "/etc/rabbitmq/conf.d/30-certificates.conf")
+            .WithResourceMapping(Encoding.UTF8.GetBytes(Configuration), FilePath.Of("/etc/rabbitmq/conf.d/30-certificates.conf"))
             .WithResourceMapping(
                 "[rabbitmq_management,rabbitmq_prometheus,rabbitmq_auth_mechanism_ssl]."u8.ToArray(),
-                "/etc/rabbitmq/enabled_plugins"
+                FilePath.Of("/etc/rabbitmq/enabled_plugins")
             )
-            .WithResourceMapping(Encoding.UTF8.GetBytes(issuer.ExportCertificatePem()), "/etc/rabbitmq/issuer.pem")
-            .WithResourceMapping(Encoding.UTF8.GetBytes(Pem("localhost")), "/etc/rabbitmq/server.pem")
+            .WithResourceMapping(Encoding.UTF8.GetBytes(issuer.ExportCertificatePem()), FilePath.Of("/etc/rabbitmq/issuer.pem"))
+            .WithResourceMapping(Encoding.UTF8.GetBytes(Pem("localhost")), FilePath.Of("/etc/rabbitmq/server.pem"))
             .Build();
         await broker.StartAsync(Cancel);
         await Eventually.Until(() => IsLetInAsync("root", "secret"), TimeSpan.FromSeconds(60), "the broker to start", Cancel);

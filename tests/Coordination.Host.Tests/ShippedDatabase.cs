@@ -48,9 +48,9 @@ public sealed class ShippedDatabase : IAsyncLifetime
             .WithLogger(NullLogger.Instance)
             .WithPortBinding(port, 5432)
             .WithEnvironment("POSTGRES_PASSWORD", Password)
-            .WithResourceMapping(script, "/docker-entrypoint-initdb.d/10-roles.sh")
-            .WithResourceMapping(Encoding.UTF8.GetBytes(Password), "/run/coordination/database-owner")
-            .WithResourceMapping(Encoding.UTF8.GetBytes(Password), "/run/coordination/database-app")
+            .WithResourceMapping(script, FilePath.Of("/docker-entrypoint-initdb.d/10-roles.sh"))
+            .WithResourceMapping(Encoding.UTF8.GetBytes(Password), FilePath.Of("/run/coordination/database-owner"))
+            .WithResourceMapping(Encoding.UTF8.GetBytes(Password), FilePath.Of("/run/coordination/database-app"))
             .Build();
         await server.StartAsync(Cancel);
         await Eventually.Until(

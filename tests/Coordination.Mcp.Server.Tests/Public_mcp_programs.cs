@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace Coordination.Mcp.Server.Tests;
 
-/// <summary>The conformance suite and the TypeScript client against a host process. They need a newer Node.js, which npm installs.</summary>
+/// <summary>The conformance suite and the TypeScript client against a host process.</summary>
 [Trait("needs", "servers"), Trait("long", "mcp")]
 public sealed class Public_mcp_programs(EmbeddedServer server)
 {
@@ -71,7 +71,7 @@ public sealed class Public_mcp_programs(EmbeddedServer server)
     private static async Task<string> NodeAsync(params string[] arguments)
     {
         await Installed.Value;
-        return await RunAsync(Path.Combine(Folder, "node_modules", ".bin", "node"), arguments);
+        return await RunAsync(NodeEnvironment.Current, arguments);
     }
 
     private static async Task<string> RunAsync(string program, string[] arguments)

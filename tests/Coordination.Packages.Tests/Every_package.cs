@@ -53,7 +53,7 @@ public sealed class Every_package(Feed feed)
     public void Of_a_library_has_symbols_and_documentation(string id)
     {
         using var package = feed.Open(id);
-        string[] frameworks = id == "Coordination.Contracts" ? ["net10.0", "netstandard2.0"] : ["net10.0"];
+        string[] frameworks = id == "Coordination.Contracts" ? ["net11.0", "netstandard2.0"] : ["net11.0"];
         var assembly = id == "Coordination" ? "Coordination.Hosting" : id;
 
         package
@@ -126,18 +126,18 @@ public sealed class Every_package(Feed feed)
     {
         using var package = feed.Open(Feed.Tool);
         var ours = package
-            .Files.Where(file => file.StartsWith("tools/net10.0/any/coordination", StringComparison.OrdinalIgnoreCase))
+            .Files.Where(file => file.StartsWith("tools/net11.0/any/coordination", StringComparison.OrdinalIgnoreCase))
             .Where(file => file.EndsWith(".dll", StringComparison.Ordinal))
             .ToList();
 
-        ours.ShouldContain("tools/net10.0/any/Coordination.Gateway.dll");
+        ours.ShouldContain("tools/net11.0/any/Coordination.Gateway.dll");
         ours.SelectMany(package.SourcesOf)
             .ShouldAllBe(source => source.StartsWith(Feed.IsRelease ? "/_/" : Checkout.Root, StringComparison.Ordinal));
     }
 
     [Theory]
-    [InlineData("Coordination.Monitor", "lib/net10.0/Coordination.Monitor.dll")]
-    [InlineData(Feed.Tool, "tools/net10.0/any/Coordination.Monitor.dll")]
+    [InlineData("Coordination.Monitor", "lib/net11.0/Coordination.Monitor.dll")]
+    [InlineData(Feed.Tool, "tools/net11.0/any/Coordination.Monitor.dll")]
     public void With_the_monitor_has_its_page(string id, string assembly)
     {
         using var package = feed.Open(id);

@@ -70,7 +70,7 @@ internal sealed partial class Outside : IDisposable
             <Project Sdk="Microsoft.NET.Sdk{(isWeb ? ".Web" : "")}">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
               </PropertyGroup>

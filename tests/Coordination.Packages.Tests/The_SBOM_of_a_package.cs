@@ -23,7 +23,7 @@ public sealed class The_SBOM_of_a_package(Feed feed)
     public void Lists_what_the_tool_brings_along()
     {
         using var package = feed.Open(Feed.Tool);
-        using var brought = JsonDocument.Parse(package.Read("tools/net10.0/any/coordination.deps.json"));
+        using var brought = JsonDocument.Parse(package.Read("tools/net11.0/any/coordination.deps.json"));
 
         var listed = Sbom.OfAssemblies(package);
 

@@ -43,7 +43,7 @@ public sealed class The_archive : IAsyncDisposable
             }
         );
 
-    private static string NodeFolder => Path.GetDirectoryName(NodeEnvironment.Oldest)!;
+    private static string NodeFolder => Path.GetDirectoryName(NodeEnvironment.Current)!;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 

@@ -94,7 +94,7 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
         }
 
         public Task<string> RunAsync(string page) =>
-            outside.RunAsync(Path.Combine(outside.Folder, NameOf(page), "bin", "Debug", "net10.0", NameOf(page)));
+            outside.RunAsync(Path.Combine(outside.Folder, NameOf(page), "bin", "Debug", "net11.0", NameOf(page)));
 
         public Task<string> RunAsFileAsync(string page)
         {
@@ -111,7 +111,7 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
         /// <summary>Runs a program with a feature switch of the runtime turned off.</summary>
         public Task<string> RunWithoutAsync(string page, string feature)
         {
-            var built = Path.Combine(outside.Folder, NameOf(page), "bin", "Debug", "net10.0", NameOf(page));
+            var built = Path.Combine(outside.Folder, NameOf(page), "bin", "Debug", "net11.0", NameOf(page));
             var settings = JsonNode.Parse(File.ReadAllText($"{built}.runtimeconfig.json"))!;
             settings["runtimeOptions"]!["configProperties"] = new JsonObject { [feature] = false };
             return outside.RunAsync(

@@ -21,7 +21,7 @@ public sealed class The_smoke_test_of_a_release : IDisposable
             folder.FullName,
             new Dictionary<string, string>(StringComparer.Ordinal)
             {
-                ["PATH"] = $"{Path.GetDirectoryName(NodeEnvironment.Oldest)}:{Environment.GetEnvironmentVariable("PATH")}",
+                ["PATH"] = $"{Path.GetDirectoryName(NodeEnvironment.Current)}:{Environment.GetEnvironmentVariable("PATH")}",
                 ["CLONE"] = Checkout.Root,
                 ["BUILD"] = Feed.IsRelease ? "release" : "debug",
             }

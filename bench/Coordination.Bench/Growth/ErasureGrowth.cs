@@ -41,7 +41,8 @@ internal static class ErasureGrowth
             do
             {
                 others.Add(await RunAsync(runs, "other"));
-            } while (await Task.WhenAny(erasing, Task.Delay(100)) != erasing);
+                await ((Task)erasing).WaitAsync(TimeSpan.FromMilliseconds(100)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            } while (!erasing.IsCompleted);
             var (result, seconds) = (await erasing, clock.Elapsed.TotalSeconds);
             if (result.Runs != size)
                 throw new InvalidOperationException($"Only {result.Runs} of {size} runs were erased.");

@@ -54,7 +54,10 @@ internal sealed class Trial(RabbitServer rabbit, PostgresServer postgres, BenchO
             await CheckAsync(contender.Checks(workload), loop, database, ct);
         }
         await CleanUpAsync(broker, database, connectionString, ct);
-        await Console.Error.WriteLineAsync($"  {workload.ToString().ToLowerInvariant()} {name}: {sent:N0} sent, every count is right");
+        await Console.Error.WriteLineAsync(
+            $"  {workload.ToString().ToLowerInvariant()} {name}: {sent:N0} sent, every count is right",
+            CancellationToken.None
+        );
         return samples;
     }
 
@@ -64,7 +67,10 @@ internal sealed class Trial(RabbitServer rabbit, PostgresServer postgres, BenchO
         var best = await meters.MeasureAsync(loop, options.Window, options.Profile, ct);
         for (var again = 0; best.IsDisturbed && again < options.Repeats; again++)
         {
-            await Console.Error.WriteLineAsync($"  other work took {best.OtherWork:P0} of the processors: once more");
+            await Console.Error.WriteLineAsync(
+                $"  other work took {best.OtherWork:P0} of the processors: once more",
+                CancellationToken.None
+            );
             var next = await meters.MeasureAsync(loop, options.Window, options.Profile, ct);
             if (next.OtherWork < best.OtherWork)
                 best = next;

@@ -42,7 +42,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
             {
                 if (line == Ready)
                     return worker;
-                await Console.Error.WriteLineAsync($"  {settings.Contender}: {line}");
+                await Console.Error.WriteLineAsync($"  {settings.Contender}: {line}", CancellationToken.None);
             }
             throw new VoidResultException($"{settings.Contender} ended before it was ready.");
         }

@@ -13,7 +13,7 @@ internal static class MonitorCommand
     public static async Task<int> RunAsync(string[] args)
     {
         const string Help = """
-            Measures the monitor against its budgets. Needs Chromium and Node.js 20; starts its own RabbitMQ and PostgreSQL and removes them.
+            Measures the monitor against its budgets. Needs Chromium and Node.js 26; starts its own RabbitMQ and PostgreSQL and removes them.
 
               bench/run.sh monitor [PART...] [options]
 

@@ -50,7 +50,7 @@ internal static class FirstPart
                 $"{Percentile.Of(added, 0.95):0.0}"
             );
         }
-        await output.WriteLineAsync($"{table}");
+        await output.WriteLineAsync($"{table}", CancellationToken.None);
         return true;
     }
 

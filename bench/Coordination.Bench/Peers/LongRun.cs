@@ -36,7 +36,7 @@ internal static class LongRun
         }
         if (!await load.IsWholeAsync("coordination", ct))
             return false;
-        await output.WriteLineAsync($"{InFlight} in flight, {load.Sent} runs:\n\n{table}");
+        await output.WriteLineAsync($"{InFlight} in flight, {load.Sent} runs:\n\n{table}", CancellationToken.None);
         return true;
     }
 }

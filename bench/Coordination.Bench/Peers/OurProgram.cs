@@ -98,7 +98,7 @@ internal static class OurProgram
         await app.Services.GetRequiredService<OwnBus>().Instance.BusControl.WaitForHealthStatus(BusHealthStatus.Healthy, ct);
         if (Environment.GetEnvironmentVariable("PEER_BATCHES") == bool.FalseString)
             app.Services.GetRequiredService<OwnBus>().Instance.BusControl.ConnectEndpointConfigurationObserver(new IdleObserver());
-        await Console.Out.WriteLineAsync("ready");
+        await Console.Out.WriteLineAsync("ready", CancellationToken.None);
         await Task.Delay(Timeout.Infinite, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await app.StopAsync(CancellationToken.None);
         return 0;

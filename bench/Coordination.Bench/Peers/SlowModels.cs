@@ -72,7 +72,7 @@ internal static class SlowModels
         }
         if (!await load.IsWholeAsync("coordination", ct))
             return false;
-        await output.WriteLineAsync($"\n{table}");
+        await output.WriteLineAsync($"\n{table}", CancellationToken.None);
         return true;
     }
 

@@ -40,7 +40,7 @@ internal static class TeamCost
         }
         if (!await sharedLoad.IsWholeAsync("shared", ct) || !await teamLoad.IsWholeAsync("team", ct))
             return false;
-        await output.WriteLineAsync($"\n{InFlight} in flight:\n\n{Table(measured)}");
+        await output.WriteLineAsync($"\n{InFlight} in flight:\n\n{Table(measured)}", CancellationToken.None);
         return true;
 
         Task<Window> MeasureAsync(Load load) => load.MeasureAsync(InFlight, TimeSpan.FromSeconds(2), window, ct);

@@ -75,7 +75,7 @@ internal static class Waiting
             string At(double share) => Percentile.Of(sorted, share).ToString("0", CultureInfo.InvariantCulture);
             table.Add(way.Name, $"{crowd.InFlight}", $"{crowd.Idle}", $"{sorted.Length}", At(0.5), At(0.95), At(0.99), At(1));
         }
-        await output.WriteLineAsync($"\nFrom a run's end until its client knows:\n\n{table}");
+        await output.WriteLineAsync($"\nFrom a run's end until its client knows:\n\n{table}", CancellationToken.None);
         return true;
     }
 

@@ -87,7 +87,7 @@ public static class RefundBallotDemo
     {
         var votes = (await ballots.RecordAsync(ballot, stop))
             .Where(line => line.Kind == "vote")
-            .Select(line => JsonDocument.Parse(line.Line).RootElement.GetProperty("vote").GetProperty("cast"));
+            .Select(line => JsonElement.Parse(line.Line).GetProperty("vote").GetProperty("cast"));
         return string.Join(
             "; ",
             votes

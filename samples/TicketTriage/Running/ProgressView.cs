@@ -37,7 +37,7 @@ public static class ProgressView
         while (!work.IsCompleted)
         {
             show();
-            await Task.WhenAny(work, Task.Delay(every));
+            await work.WaitAsync(every).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -65,7 +65,10 @@ public sealed class RunWatch(RunClient runs, IReadOnlyList<Ticket> tickets)
             catch (Exception error)
                 when (error is DbException or TimeoutException && tries < 100 && !cancellationToken.IsCancellationRequested)
             {
-                await Console.Error.WriteLineAsync($"The database is not responding ({error.Message}); trying again");
+                await Console.Error.WriteLineAsync(
+                    $"The database is not responding ({error.Message}); trying again",
+                    CancellationToken.None
+                );
                 await Task.Delay(TimeSpan.FromSeconds(1), cancellationToken);
             }
         }

@@ -1,5 +1,5 @@
 /**
- * Makes an agent of the AI SDK durable. Tested with `ai` 7.1.5.
+ * Makes an agent of the AI SDK durable. Tested with `ai` 7.1.27.
  * @module
  */
 

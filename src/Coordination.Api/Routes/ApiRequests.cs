@@ -217,7 +217,7 @@ internal static class ApiRequests
         var first = ToolJson.Of(
             json.AsMembers().Take(10).ToDictionary(member => member.Name, member => member.Value, StringComparer.Ordinal)
         );
-        string[] members = [.. ApiJson.Options.GetTypeInfo(typeof(T)).Properties.Select(member => member.Name)];
+        string[] members = [.. ApiJson.Options.GetTypeInfo<T>().Properties.Select(member => member.Name)];
         var value = read(new StrictObject(first, "", "this request", members, problems));
         return problems.Count == 0
             ? value

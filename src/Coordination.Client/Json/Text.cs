@@ -32,7 +32,7 @@ internal static class Text
                 break;
             }
 
-            clean.Append(next.ToString());
+            clean.Append(next);
         }
 
         return clean.ToString();

@@ -19,7 +19,7 @@ internal sealed record PolicyTrial(string? Was, string? Would, BallotOutcome Out
         )
             return null;
         opening = opening with { Policy = opening.Policy with { Rule = rule } };
-        if (BallotCheck.Faults(opening.Ballot(opening.Seats.Length, deadlinePassed: true)).Any())
+        if (BallotCheck.Faults(opening.Ballot(opening.Seats.Length, deadlinePassed: true)).Count > 0)
             return null;
         var replies = record.Where(IsReply).Select(line => (line.Vote!.Cast, line.Seq)).DistinctBy(reply => reply.Cast.Voter).ToList();
         var state = new BallotState

@@ -4,7 +4,6 @@ using Coordination.Host.Settings;
 using Coordination.Sagas.Consensus;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
-using Microsoft.Extensions.Options;
 
 namespace Coordination.Host.Serving;
 
@@ -42,7 +41,7 @@ internal static class EmbeddedServices
     /// <summary>Returns when the registry has the program's present schemas, with which the API checks inputs.</summary>
     public static async Task StartAsync(IHost host)
     {
-        host.Services.GetService<IStartupValidator>()?.Validate();
+        await host.ValidateOptionsAsync(CancellationToken.None);
         await host.StartAsync(CancellationToken.None);
         await host.Services.GetRequiredService<Announcer>().AnnounceAsync(mandatory: true, CancellationToken.None);
     }

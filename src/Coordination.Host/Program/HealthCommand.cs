@@ -33,7 +33,7 @@ internal static class HealthCommand
                 {
                     using var answer = await client.GetAsync(new Uri("/health/ready", UriKind.Relative), cancellationToken);
                     var body = await answer.Content.ReadAsStringAsync(cancellationToken);
-                    await terminal.Out.WriteLineAsync(body);
+                    await terminal.Out.WriteLineAsync(body, CancellationToken.None);
                     return answer.IsSuccessStatusCode ? ExitCode.Ok : ExitCode.Failed;
                 }
                 catch (HttpRequestException exception)

@@ -9,7 +9,6 @@ using Coordination.Host.Startup;
 using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Options;
 
 namespace Coordination.Host.Serving;
 
@@ -80,7 +79,7 @@ internal static class HostCommand
         void Log(string text) => log.Write(text);
 
         // Before any server is waited for: who has set something wrong learns all of it at once.
-        app.Services.GetService<IStartupValidator>()?.Validate();
+        await app.ValidateOptionsAsync(cancellationToken);
         await service.AwaitDatabaseAsync(cancellationToken);
         if (settings.Monitor.Enabled)
             await PoolerCheck.ThrowIfPooledAsync(settings, cancellationToken);

@@ -71,7 +71,10 @@ internal static class ExportCommand
                 var file = invocation.Arguments.GetValue(to) ?? $"replay-{run.RunId}.json";
                 if (file == "-")
                 {
-                    await terminal.Out.WriteLineAsync(JsonSerializer.Serialize(RecordingFile.Of(run), RecordingFolder.Indented));
+                    await terminal.Out.WriteLineAsync(
+                        JsonSerializer.Serialize(RecordingFile.Of(run), RecordingFolder.Indented),
+                        CancellationToken.None
+                    );
                     return ExitCode.Ok;
                 }
                 await WriteAsync(file, RecordingFile.Of(run), cancellationToken);

@@ -3,7 +3,6 @@ using Coordination.Host.Logging;
 using Coordination.Host.Settings;
 using Coordination.Persistence;
 using Coordination.Workers;
-using Microsoft.Extensions.Options;
 
 namespace Coordination.Host.Serving;
 
@@ -36,7 +35,7 @@ internal sealed class WorkerApplication(Service service) : IProgramApplication
 
     public async Task StartAsync(IHost host, ProgramConnection program, CancellationToken cancellationToken)
     {
-        host.Services.GetService<IStartupValidator>()?.Validate();
+        await host.ValidateOptionsAsync(cancellationToken);
         if (!hasServers)
             await AwaitServersAsync(cancellationToken);
         var defaults = ProgramDefaults.Of(host.Services);

@@ -18,5 +18,5 @@ internal sealed class OrdinalKeys<T> : JsonConverter<ImmutableSortedDictionary<s
         JsonSerializer.Serialize(writer, value, Unsorted(options));
 
     private static JsonTypeInfo<IReadOnlyDictionary<string, T>> Unsorted(JsonSerializerOptions options) =>
-        (JsonTypeInfo<IReadOnlyDictionary<string, T>>)options.GetTypeInfo(typeof(IReadOnlyDictionary<string, T>));
+        options.GetTypeInfo<IReadOnlyDictionary<string, T>>();
 }

@@ -89,7 +89,7 @@ internal sealed class IdleWatch(StepScheduler step)
     /// <summary>Ends a suspended execution whose code does not return, as when one branch awaits a channel that another no longer reads.</summary>
     public async Task LimitUnwindingAsync()
     {
-        while (await Task.WhenAny(step.Root.Drained, Task.Delay(MaxUnwinding, Settings.Time)) != step.Root.Drained)
+        while (!await DrainsInTimeAsync())
         {
             lock (step.Gate)
             {
@@ -101,6 +101,14 @@ internal sealed class IdleWatch(StepScheduler step)
                     return;
                 }
             }
+        }
+
+        async Task<bool> DrainsInTimeAsync()
+        {
+            await step
+                .Root.Drained.WaitAsync(MaxUnwinding, Settings.Time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            return step.Root.Drained.IsCompleted;
         }
     }
 

@@ -66,7 +66,7 @@ internal sealed class MessageSnapshot
 
     private static bool HasOnly<T>(params string[] names) =>
         ChatJson
-            .Options.GetTypeInfo(typeof(T))
+            .Options.GetTypeInfo<T>()
             .Properties.All(member =>
                 member.Get is null
                 || names.Contains(member.Name)

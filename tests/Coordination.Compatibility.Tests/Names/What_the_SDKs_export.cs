@@ -23,7 +23,7 @@ public sealed class What_the_SDKs_export
     {
         var sdk = Path.Combine(ManualBlock.Root, "sdks/typescript");
 
-        var lines = await ChildProcess.RunAsync([NodeEnvironment.Oldest, Script("typescript-names.mjs"), sdk]);
+        var lines = await ChildProcess.RunAsync([NodeEnvironment.Current, Script("typescript-names.mjs"), sdk]);
 
         Released.ShouldStand("typescript-sdk.txt", lines.Select(Item.Parse));
     }

@@ -25,7 +25,7 @@ public sealed class A_program_written_for_an_SDK_of_the_sixth_release : IDisposa
             ln -s "$0/sdks/typescript/node_modules" .
             PATH=$(dirname "$2"):$PATH npm run build
             """;
-        await ChildProcess.RunAsync(["sh", "-ec", Build, ManualBlock.Root, folder.FullName, NodeEnvironment.Oldest]);
+        await ChildProcess.RunAsync(["sh", "-ec", Build, ManualBlock.Root, folder.FullName, NodeEnvironment.Current]);
 
         await CheckAsync(new SdkProgram(sdk, folder.FullName));
     }

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Coordination.Compatibility.Tests.Names;
 using Coordination.Persistence;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using System.Net.Http.Json;
 using Coordination.Workers;
 
 namespace Coordination.Faults.Node.Matrix;

@@ -106,7 +106,7 @@ internal sealed class TreeFleet : IAsyncDisposable
 
     private static StepResult Read(Guid run, string json)
     {
-        var output = JsonDocument.Parse(json).RootElement;
+        var output = JsonElement.Parse(json);
         return new StepResult(
             run,
             [output.GetProperty("first").GetInt64(), output.GetProperty("last").GetInt64()],

@@ -55,6 +55,8 @@ public sealed class EarlierVersion : IAsyncDisposable
             var archive = Path.Combine(version.folder.FullName, "source.tar");
             Check(await RunAsync("git", clone, ct, "archive", "--format=tar", $"--output={archive}", commit));
             await TarFile.ExtractToDirectoryAsync(archive, version.folder.FullName, overwriteFiles: false, ct);
+            // The release names an older SDK. Today's SDK builds it for its own framework, and today's runtime runs it.
+            File.Delete(Path.Combine(version.folder.FullName, "global.json"));
             adapt?.Invoke(Path.Combine(clone, "tests", Project), Path.Combine(version.folder.FullName, "tests", Project));
             Check(
                 await RunAsync(
@@ -70,7 +72,9 @@ public sealed class EarlierVersion : IAsyncDisposable
                     "--nologo",
                     // The release passed its analyzers when it was made, and no node shows the monitor's page.
                     "-p:RunAnalyzers=false",
-                    "-p:SkipWeb=true"
+                    "-p:SkipWeb=true",
+                    "-p:TreatWarningsAsErrors=false",
+                    "-p:RollForward=Major"
                 )
             );
             return version;

@@ -58,11 +58,11 @@ public sealed class Any_program_in_an_SDK(ITestOutputHelper output)
     [Fact]
     public async Task That_one_version_of_Node_has_begun_replays_on_another()
     {
-        (await MajorVersionAsync(NodeEnvironment.Newest)).ShouldNotBe(await MajorVersionAsync(NodeEnvironment.Oldest));
-        await using var oldest = await RemoteProgram.StartAsync(Sdk.TypeScript("interpreter.ts"));
-        await using var newest = await RemoteProgram.StartAsync(Sdk.TypeScript("interpreter.ts", NodeEnvironment.Newest));
+        (await MajorVersionAsync(NodeEnvironment.Previous)).ShouldNotBe(await MajorVersionAsync(NodeEnvironment.Current));
+        await using var current = await RemoteProgram.StartAsync(Sdk.TypeScript("interpreter.ts"));
+        await using var previous = await RemoteProgram.StartAsync(Sdk.TypeScript("interpreter.ts", NodeEnvironment.Previous));
 
-        await CheckAsync([oldest, newest], share: 24, mayBeHeld: false, Hops.None, Hops.None, Hops.Named);
+        await CheckAsync([previous, current], share: 24, mayBeHeld: false, Hops.None, Hops.None, Hops.Named);
     }
 
     private static Node Of(Op op, params Node[] parts) => new(op, 0, parts);

@@ -12,11 +12,10 @@ public sealed class When_a_step_misbehaves : IDisposable
 
     public void Dispose() => workspace.Dispose();
 
-    [Theory, InlineData("python"), InlineData("typescript"), InlineData("newest Node.js")]
+    [Theory, InlineData("python"), InlineData("typescript")]
     public async Task An_error_in_its_timer_or_task_ends_only_that_step(string sdk)
     {
-        var program = sdk == "newest Node.js" ? Sdk.TypeScript("errands.ts", NodeEnvironment.Newest) : Sdk.Named(sdk).Errands;
-        var dev = await workspace.DevAsync(program);
+        var dev = await workspace.DevAsync(Sdk.Named(sdk).Errands);
         var payment = await workspace.SubmitAsync("pay");
         await dev.LineAsync("Paying");
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json;
 using Coordination.Testing;
 
@@ -34,7 +33,7 @@ internal sealed class Workspace : IDisposable
         {
             ["PATH"] = string.Join(
                 ':',
-                new[] { Tool, NodeEnvironment.Oldest, PythonEnvironment.Interpreter }
+                new[] { Tool, NodeEnvironment.Current, PythonEnvironment.Interpreter }
                     .Select(Path.GetDirectoryName)
                     .Append(Environment.GetEnvironmentVariable("PATH"))
             ),

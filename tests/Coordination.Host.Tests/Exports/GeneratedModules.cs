@@ -27,7 +27,7 @@ public sealed class GeneratedModules : IAsyncLifetime
     public string PathOf(string name) => Path.Combine(folder.FullName, name);
 
     public string[] Program(string language, string name) =>
-        language == "python" ? [.. Python, PathOf($"{name}.py")] : [NodeEnvironment.Oldest, PathOf($"{name}.ts")];
+        language == "python" ? [.. Python, PathOf($"{name}.py")] : [NodeEnvironment.Current, PathOf($"{name}.ts")];
 
     public string[] SourceOf(string owner) =>
         owner == "csharp" ? ["--assembly", typeof(Awkward).Assembly.Location, "--agent", "awkward"] : ["--", .. Program(owner, "owner")];

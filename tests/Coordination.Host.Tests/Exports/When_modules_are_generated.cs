@@ -74,7 +74,7 @@ public sealed class When_modules_are_generated(GeneratedModules modules) : IClas
             TestContext.Current.CancellationToken
         );
 
-        (await modules.RunAsync([NodeEnvironment.Oldest, $"{sdk}/node_modules/typescript/bin/tsc"])).ShouldBeEmpty();
+        (await modules.RunAsync([NodeEnvironment.Current, $"{sdk}/node_modules/typescript/bin/tsc"])).ShouldBeEmpty();
     }
 
     [Fact]

@@ -11,7 +11,7 @@ public sealed class The_guide_to_TypeScript
     {
         using var guide = new SdkGuide(
             "docs/guides/typescript.md",
-            NodeEnvironment.Oldest,
+            NodeEnvironment.Current,
             new(StringComparer.Ordinal)
             {
                 ["NO_COLOR"] = "1",

@@ -1,5 +1,4 @@
 using System.ClientModel;
-using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Anthropic.Exceptions;
 using Coordination.Testing.Providers;

@@ -72,7 +72,7 @@ public sealed class Chromium : IAsyncDisposable
             ?? OnPath("chromium")
             ?? "/usr/bin/chromium";
         File.Exists(program).ShouldBeTrue($"There is no Chromium at {program}: install it, or name it in COORDINATION_CHROMIUM.");
-        OnPath("node").ShouldNotBeNull("Node.js 20.19 or later drives the browser, and there is no node on the PATH.");
+        OnPath("node").ShouldNotBeNull("Node.js 26 or later drives the browser, and there is no node on the PATH.");
         // The package's own Node is not copied.
         Environment.SetEnvironmentVariable("PLAYWRIGHT_NODEJS_PATH", OnPath("node"));
         var patch = Path.Combine(AppContext.BaseDirectory, "Driving", "patch-driver.cjs").Replace('\\', '/');

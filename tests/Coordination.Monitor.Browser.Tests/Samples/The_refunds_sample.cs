@@ -230,7 +230,7 @@ public sealed class The_refunds_sample(Chromium chromium) : IAsyncDisposable
         var start = Path.Combine(ManualBlock.Root, "samples/Refunds/demo/start.ts");
         string[] places = ["--port", $"{port}", "--dev-port", $"{apiPort}", "--database", Path.Combine(folder.FullName, "dev.db")];
         var started = sample = new Child(
-            [NodeEnvironment.Oldest, start, .. places, .. arguments],
+            [NodeEnvironment.Current, start, .. places, .. arguments],
             ("COORDINATION_BIN", Command),
             ("COORDINATION_MODEL_CHAT_KEY", "test")
         );

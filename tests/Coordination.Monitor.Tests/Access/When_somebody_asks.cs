@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Coordination.Monitor.Tests.Acting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.ComponentModel;
-using System.Net.Http.Json;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;

@@ -230,7 +230,7 @@ internal sealed class ScriptedAgent : IConsumer<ExecuteStep>, IConsumer<Compensa
             RunId = step.RunId,
             StepId = step.StepId,
             Attempt = step.Attempt,
-            Output = JsonDocument.Parse(output).RootElement,
+            Output = JsonElement.Parse(output),
         };
 
     public static StepFailed Failed(ExecuteStep step, string failureClass = FailureClass.Permanent) =>

@@ -27,7 +27,7 @@ internal static class Plans
 
     public static RetryPolicy Attempts(int count) => new() { MaxAttempts = count };
 
-    public static JsonElement Json(string json) => JsonDocument.Parse(json).RootElement.Clone();
+    public static JsonElement Json(string json) => JsonElement.Parse(json);
 
     public static SubmitRun Submit(this RunPlan plan) =>
         new()

@@ -39,7 +39,7 @@ public sealed class PostgresPair : IAsyncDisposable
                 .WithPortBinding(primaryPort, 5432)
                 .WithResourceMapping(
                     Encoding.UTF8.GetBytes("echo 'host replication all all scram-sha-256' >>\"$PGDATA/pg_hba.conf\"\n"),
-                    "/docker-entrypoint-initdb.d/replication.sh"
+                    FilePath.Of("/docker-entrypoint-initdb.d/replication.sh")
                 )
                 .WithCommand(["-c", "max_connections=500", .. PostgresServer.Settings(durable: false)])
                 .Build()

@@ -135,7 +135,7 @@ public sealed class RabbitCluster : IAsyncDisposable
                 .WithEnvironment("RABBITMQ_ERLANG_COOKIE", cookie)
                 .WithEnvironment("RABBITMQ_DEFAULT_USER", User)
                 .WithEnvironment("RABBITMQ_DEFAULT_PASS", Password)
-                .WithResourceMapping(Encoding.UTF8.GetBytes(Configuration), "/etc/rabbitmq/conf.d/20-cluster.conf")
+                .WithResourceMapping(Encoding.UTF8.GetBytes(Configuration), FilePath.Of("/etc/rabbitmq/conf.d/20-cluster.conf"))
                 .Build();
             return new Node(container, port);
         }

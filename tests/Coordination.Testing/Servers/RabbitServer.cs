@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using DotNet.Testcontainers.Builders;
@@ -255,7 +254,7 @@ public sealed class RabbitServer : IAsyncDisposable
             .WithEnvironment("RABBITMQ_DIST_PORT", $"{FreePort.Next()}")
             .WithEnvironment("ERL_EPMD_PORT", $"{FreePort.Next()}")
             .WithEnvironment(ErlangArguments, IdleSchedulersRest)
-            .WithResourceMapping(Encoding.UTF8.GetBytes(configuration), "/etc/rabbitmq/conf.d/90-ports.conf")
+            .WithResourceMapping(Encoding.UTF8.GetBytes(configuration), FilePath.Of("/etc/rabbitmq/conf.d/90-ports.conf"))
             .WithCreateParameterModifier(DockerEngine.UseHostNetwork);
     }
 

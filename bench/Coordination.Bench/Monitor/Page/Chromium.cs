@@ -58,6 +58,6 @@ internal sealed class Chromium : IAsyncDisposable
             )
             .FirstOrDefault(File.Exists)
         ?? throw new InvalidOperationException(
-            $"There is no {programs[^1]} on the PATH: install Chromium and Node.js 20, or name Chromium in COORDINATION_CHROMIUM."
+            $"There is no {programs[^1]} on the PATH: install Chromium and Node.js 26, or name Chromium in COORDINATION_CHROMIUM."
         );
 }

@@ -65,7 +65,7 @@ internal static class RunSearchTerms
             if (plain.Length >= MaxCharacters)
                 break;
             if (Rune.IsLetterOrDigit(rune))
-                plain.Append(Rune.ToLowerInvariant(rune).ToString());
+                plain.Append(Rune.ToLowerInvariant(rune));
             else if (plain.Length > 0 && plain[^1] != ' ')
                 plain.Append(' ');
         }

@@ -21,6 +21,6 @@ internal sealed record SdkProgram(string Sdk, string Checkout)
         var file = Path.Combine(FolderOf(release), Sdk, module);
         return Sdk == "python"
             ? ["env", $"PYTHONPATH={Path.Combine(Checkout, "sdks/python/src")}", PythonEnvironment.Interpreter, "-B", $"{file}.py"]
-            : [NodeEnvironment.Oldest, "--import", Path.Combine(Checkout, "sdks/typescript/tests/resolve.ts"), $"{file}.ts"];
+            : [NodeEnvironment.Current, "--import", Path.Combine(Checkout, "sdks/typescript/tests/resolve.ts"), $"{file}.ts"];
     }
 }

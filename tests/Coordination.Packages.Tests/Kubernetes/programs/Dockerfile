@@ -7,7 +7,7 @@ STOPSIGNAL SIGTERM
 # This shell does not forward SIGTERM to the program.
 CMD ["sh", "-c", "python3 /programs/refund.py; exit"]
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS csharp
+FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS csharp
 COPY published/ /app/
 WORKDIR /app
 ENTRYPOINT ["dotnet", "/app/Pay.dll"]
