@@ -32,7 +32,7 @@ export async function gatewayFor(code: AnyAgent | ((ctx: Context) => unknown)) {
   const [socket] = (await once(server, 'connection')) as [Socket]
   const reader = createInterface(socket.on('error', () => {})).on('error', () => {})
   const lines = reader[Symbol.asyncIterator]()
-  const read = async () => PROTOCOL.parse(JSON.parse((await lines.next()).value)) as Json
+  const read = async () => PROTOCOL.parse(JSON.parse((await lines.next()).value!)) as Json
   // A test writes an integer that a number cannot hold as a text that ends with n.
   const send = (message: Json) => void socket.write(JSON.stringify(message).replaceAll(/"(\d+)n"/g, '$1') + '\n')
 

@@ -88,7 +88,8 @@ async function answerOfAiSdk(call: Call, ctx: Context): Promise<string> {
   if (call.route === 'embeddings') {
     return JSON.stringify((await embedMany({ model: openai.embedding(call.model), values: ['one', 'three'], maxRetries })).embeddings)
   }
-  const model = (call.route === 'messages' ? claude : call.route === 'chat' ? openai.chat : openai.responses)(call.model)
+  const model =
+    call.route === 'messages' ? claude(call.model) : call.route === 'chat' ? openai.chat(call.model) : openai.responses(call.model)
   const request = { model, messages, maxRetries, maxOutputTokens: 50, ...(call.parses && { output: Output.object({ schema: Verdict }) }) }
   if (!call.streams) return JSON.stringify((await generateText(request)).output)
   const stop = new AbortController()

@@ -6,7 +6,9 @@ import type { Message, Question } from './question.ts'
 
 export function modelOf(format: Question['format'], ctx: Context, backend = 'main') {
   const options = ctx.model(backend)
-  return format === 'messages' ? createAnthropic(options)('first') : createOpenAI(options)[format]('first')
+  if (format === 'messages') return createAnthropic(options)('first')
+  const openai = createOpenAI(options)
+  return format === 'chat' ? openai.chat('first') : openai.responses('first')
 }
 
 /** Yields the answer of the AI SDK. */
