@@ -10,6 +10,8 @@ internal static class MonitorDocument
             Name,
             options =>
             {
+                // Clients that were generated for a release may not read a later version.
+                options.OpenApiVersion = Microsoft.OpenApi.OpenApiSpecVersion.OpenApi3_1;
                 options.ShouldInclude = endpoint => endpoint.GroupName == Name;
                 options.AddDocumentTransformer(
                     (document, _, _) =>

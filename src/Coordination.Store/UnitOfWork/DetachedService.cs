@@ -6,6 +6,7 @@ namespace Coordination.Store;
 internal abstract class DetachedService : BackgroundService
 {
     private Task? watched;
+    private volatile bool isStopped;
     private volatile bool isDisposed;
 
     /// <summary>The loop as the host sees it. A host that was not stopped would report the loop's cancellation at disposal as a failure.</summary>
@@ -19,6 +20,12 @@ internal abstract class DetachedService : BackgroundService
             return started;
         });
 
+    public override Task StopAsync(CancellationToken cancellationToken)
+    {
+        isStopped = true;
+        return base.StopAsync(cancellationToken);
+    }
+
     public override void Dispose()
     {
         isDisposed = true;
@@ -30,6 +37,10 @@ internal abstract class DetachedService : BackgroundService
         try
         {
             await loop.ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (isStopped)
+        {
+            // A host that still runs would take the cancellation for a failure, and rethrow it when it stops.
         }
         catch (Exception) when (isDisposed)
         {

@@ -73,10 +73,9 @@ public sealed partial class Released_migrations
 
     private static IEnumerable<Item> Hashes(DbContext context)
     {
-        var script = context
-            .GetService<IMigrator>()
-            .GenerateScript(options: MigrationsSqlGenerationOptions.NoTransactions)
-            .ReplaceLineEndings("\n");
+        var script = Testing.MigrationScript.Normalized(
+            context.GetService<IMigrator>().GenerateScript(options: MigrationsSqlGenerationOptions.NoTransactions)
+        );
         var start = 0;
         foreach (Match entry in HistoryEntry().Matches(script))
         {

@@ -148,7 +148,8 @@ public sealed class GeneratedModules : IAsyncLifetime
     {
         var runtime = RuntimeEnvironment.GetRuntimeDirectory();
         var dotnet = Path.GetFullPath(Path.Combine(runtime, "../../.."));
-        var compiler = Directory.GetDirectories(Path.Combine(dotnet, "sdk"), "10.*")[0] + "/Roslyn/bincore/csc.dll";
+        var compiler =
+            Directory.GetDirectories(Path.Combine(dotnet, "sdk"), $"{Environment.Version.Major}.*")[0] + "/Roslyn/bincore/csc.dll";
         var references = Directory.GetFiles(runtime, "System.*.dll").Append(typeof(AgentContract).Assembly.Location);
         await RunAsync([
             Path.Combine(dotnet, "dotnet"),

@@ -21,7 +21,7 @@ public sealed class What_a_new_database_gets
         {
             await using var context = module.CreateContext(database);
             var script = context.GetService<IMigrator>().GenerateScript(options: MigrationsSqlGenerationOptions.NoTransactions);
-            CreationScript.Of(module, database).ShouldBe(script.ReplaceLineEndings("\n").Trim());
+            CreationScript.Of(module, database).ShouldBe(Testing.MigrationScript.Normalized(script).Trim());
         }
     }
 

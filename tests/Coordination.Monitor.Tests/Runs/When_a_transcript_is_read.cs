@@ -52,9 +52,7 @@ public abstract class When_a_transcript_is_read
                 .Select(call => call.PromptNote)
                 .Distinct()
                 .ShouldBe([isKept ? null : JournaledPrompt.Missing(PromptGap.OptionOff).Explanation]);
-            // The SDK reports no finish reason for a completed response of the Responses API.
-            var finish = format == WireFormat.OpenAIResponses ? null : "stop";
-            (calls.Count, calls[^1].FinishReason, calls[^1].Outcome!.CostMicroUsd).ShouldBe((19, finish, 600));
+            (calls.Count, calls[^1].FinishReason, calls[^1].Outcome!.CostMicroUsd).ShouldBe((19, "stop", 600));
         }
         var rest = await ReadAsync<TranscriptPage>(host, $"runs/{run}/transcript?after={page.Next}");
         (rest.Rows.Single().Entries[^1].Call!.FinishReason, rest.Next).ShouldBe(("length", null));

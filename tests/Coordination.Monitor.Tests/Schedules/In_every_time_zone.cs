@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.Globalization;
+using System.Text;
 
 namespace Coordination.Monitor.Tests.Schedules;
 
@@ -76,10 +78,13 @@ public sealed class In_every_time_zone
         var file = File.ReadAllBytes($"{Folder}/{zone}");
         var header = 4 + file.AsSpan(4).IndexOf("TZif"u8);
         var (count, data) = (BinaryPrimitives.ReadInt32BigEndian(file.AsSpan(header + 32)), header + 44);
+        // .NET takes the last change from the file's closing rule, and misreads a rule whose hour is 24 or more. The manual names that limit.
+        var rules = Encoding.ASCII.GetString(file).TrimEnd('\n').Split('\n')[^1].Split(',').Skip(1);
+        var isMisread = rules.Any(rule => rule.Split('/', ':') is [_, var hour, ..] && int.Parse(hour, CultureInfo.InvariantCulture) >= 24);
         return
         [
             .. Enumerable
-                .Range(0, count)
+                .Range(0, isMisread ? count - 1 : count)
                 .Skip(1)
                 .Select(index => new Change(Time(index), Offset(index - 1), Offset(index)))
                 .Where(change => change.Before != change.After && change.At.AddMonths(1).Year >= 2012),
