@@ -21,7 +21,7 @@ namespace Coordination.AgentFramework;
 internal sealed class DurableTools(DurableDefinition definition, AgentContext context, StateObjects objects)
 {
     /// <summary>What the framework tells a model.</summary>
-    private const string Rejected = "Tool call invocation was rejected by the approver and must not be retried.";
+    private const string Rejected = "Tool call invocation rejected.";
 
     private readonly AsyncLocal<RunningTool?> enclosing = new();
     private readonly ConcurrentDictionary<FunctionInvokingChatClient, bool> loops = [];

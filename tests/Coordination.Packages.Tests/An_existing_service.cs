@@ -120,7 +120,6 @@ public sealed class An_existing_service(An_existing_service.Built shop) : IClass
         private const string Packages = """
             dotnet add package Coordination
             dotnet add package Microsoft.Extensions.Http.Resilience --version 11.1.0
-            dotnet add package Npgsql.DependencyInjection --version 10.0.4
             dotnet add package OpenTelemetry.Extensions.Hosting --version 1.22.0
             """;
 

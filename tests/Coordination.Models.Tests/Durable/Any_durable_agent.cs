@@ -74,7 +74,7 @@ public sealed class Any_durable_agent
         var calls = string.Join('\n', agents.SelectMany(agent => agent.Calls));
         var results = string.Join('\n', agents.SelectMany(agent => agent.Model.Requests).SelectMany(request => request.Results));
         Assert.All([" view ", " seat ", " pay ", " refund ", " check ", " note ", " sub"], tool => calls.ShouldContain(tool));
-        Assert.All(["was rejected", "Error: Function failed.", "<"], result => results.ShouldContain(result));
+        Assert.All(["invocation rejected", "Error: Function failed.", "<"], result => results.ShouldContain(result));
         agents.Select(agent => agent.Streams).Distinct().Count().ShouldBe(2);
         agents
             .Where(agent => agent.Shape is Shape.Handoff or Shape.HandoffThatStays)

@@ -54,6 +54,7 @@ public static class Shapes
                 one => Join([.. one.Item.Queue, .. one.Item.Set, .. one.Item.Sorted])
             ),
             Kept(new Encapsulated(Account.With(5)), one => (one.Item.Cents, one.Item.Limit, Join(one.Item.Entries))),
+            Kept(new ReadOnlySet(new HashSet<int> { 1 }), one => Join(one.Item)),
             Kept(new Tupled(("ada", 7))),
             Kept(
                 new Dated([Noon, DateTime.SpecifyKind(Noon, DateTimeKind.Utc), DateTime.SpecifyKind(Noon, DateTimeKind.Local)]),
@@ -86,7 +87,6 @@ public static class Shapes
             Lost(new FieldCycle(Link.Ring()), Fate.Changed, "/item(/next)+"),
             Lost(new Timed(NodaTime.Instant.FromUtc(2030, 1, 2, 3, 4)), Fate.Hidden, "/item"),
             Lost(new Ignoring(new("t-1") { Product = new("r-1", "kettle") }), Fate.Hidden, "/item/product"),
-            Lost(new ReadOnlySet(new HashSet<int> { 1 }), Fate.Unreadable, "/item"),
             Lost(new Unbound(new(5)), Fate.Unreadable, "/item"),
             Lost(new NotANumber([1, double.NaN]), Fate.Unwritable, "/item/1"),
             Lost(new Undefined((DayOfWeek)9), Fate.Unwritable, "/item"),
