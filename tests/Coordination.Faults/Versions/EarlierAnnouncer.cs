@@ -24,7 +24,7 @@ public static class EarlierAnnouncer
         await using var world = await World.ForEarlierVersionAsync(ct);
         await using var fleet = new MatrixFleet(
             world,
-            new MatrixSettings(),
+            new MatrixSettings { Defaults = MatrixSettings.OriginalDefaults },
             await world.NewOutsideDatabaseAsync(ct),
             logs,
             place => place == earlier ? program : null
