@@ -341,11 +341,11 @@ check_python() (
     step template-types env MYPYPATH=src "$python" -m mypy --python-executable "$python_langgraph" "$templates"/python-langgraph/*.py
     local more=(../../samples/Trip ../../tests/Coordination.Gateway.Tests/programs/python/parity ../../bench/Coordination.Bench/Peers/others/agents.py
         ../../tests/Coordination.Gateway.Tests/programs/python/stateful.py ../../tests/Coordination.Packages.Tests/Kubernetes/programs
-        ../../tests/Coordination.Telemetry.Tests/Incidents)
+        ../../tests/Coordination.Telemetry.Tests/Incidents ../../bench/Coordination.Bench/Workloads/programs)
     step trip-format "$python" -m ruff format --check --no-cache --config pyproject.toml "${more[@]}"
     step trip-lint "$python" -m ruff check --no-cache --config pyproject.toml --extend-ignore D1 "${more[@]}"
     step trip-types env MYPYPATH=src "$python" -m mypy ../../samples/Trip
-    step bench-types env MYPYPATH=src "$python" -m mypy ../../bench/Coordination.Bench/Peers/others/agents.py
+    step bench-types env MYPYPATH=src "$python" -m mypy ../../bench/Coordination.Bench/{Peers/others/agents.py,Workloads/programs}
     # The programs of releases are never edited, so only their types are checked.
     for program in ../../tests/Coordination.Compatibility.Tests/Programs/*/python; do
         step released-python-types env MYPYPATH=src "$python" -m mypy "$program"
@@ -353,6 +353,7 @@ check_python() (
 )
 check_typescript() (
     local programs=$PWD/tests/Coordination.Gateway.Tests/programs/typescript peers=$PWD/bench/Coordination.Bench/Peers/others
+    local workloads=$PWD/bench/Coordination.Bench/Workloads/programs
     install_sdk_node COORDINATION_NODE node 26
     install_sdk_node COORDINATION_NODE_PREVIOUS node-previous 22
     PATH=$(dirname "$sdk_node"):$PATH
@@ -362,9 +363,10 @@ check_typescript() (
     step typescript-types npm run check
     step typescript-lint npm run lint
     step programs-types node_modules/.bin/tsc --project "$programs"
+    step bench-typescript-types node_modules/.bin/tsc --project "$workloads"
     step programs-lint node_modules/.bin/oxlint --deny-warnings --config .oxlintrc.json "$programs" "$templates"/typescript* \
-        "$peers/agents.mjs"
-    step programs-format node_modules/.bin/prettier --check --config .prettierrc.json "$programs" "$templates"/typescript*
+        "$peers/agents.mjs" "$workloads"
+    step programs-format node_modules/.bin/prettier --check --config .prettierrc.json "$programs" "$templates"/typescript* "$workloads"
     step released-typescript-types node_modules/.bin/tsc --project ../../tests/Coordination.Compatibility.Tests/Programs
     cd ../../samples/Refunds
     step refunds-packages npm ci --no-audit --no-fund

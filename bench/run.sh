@@ -17,16 +17,17 @@ fi
 
 build "$project"
 case $subcommand in
-peers | first-part | teams | waiting | models | memory | monitor) build "$root/src/Coordination.Host" ;;
+peers | workloads | first-part | teams | waiting | models | memory | monitor) build "$root/src/Coordination.Host" ;;
 esac
-if [[ $subcommand = peers || $subcommand = first-part ]]; then
+if [[ $subcommand = peers || $subcommand = workloads || $subcommand = first-part ]]; then
     languages=$root/artifacts/bench-languages sdk=$root/sdks/typescript
     [ -x "$languages/bin/python" ] || micromamba create --yes --prefix "$languages" --override-channels --channel conda-forge \
         nodejs=26 python=3.11 pydantic=2.14 openai=2.29 asyncpg >&2
     export PATH=$languages/bin:$PATH PYTHONPATH=$root/sdks/python/src
     (cd "$sdk" && { [ -d node_modules ] || npm ci --no-audit --no-fund; } && npm run --silent build) >&2
-    mkdir -p "$built/others"
+    mkdir -p "$built/others/workloads"
     cp "$project"/Peers/others/*.{mjs,json,py} "$built/others/"
+    cp "$project"/Workloads/programs/*.{ts,py} "$project/Workloads/programs/tools.json" "$built/others/workloads/"
     (cd "$built/others" && npm ci --no-audit --no-fund --prefer-offline) >&2
     ln -s "$sdk" "$built/others/node_modules/coordination-agents"
     ln -s "$sdk"/node_modules/{openai,zod} "$built/others/node_modules/"

@@ -6,11 +6,13 @@ using Coordination.Bench.Messages;
 using Coordination.Bench.Monitor;
 using Coordination.Bench.Peers;
 using Coordination.Bench.Size;
+using Coordination.Bench.Workloads;
 
 const string Usage = """
     usage: bench/run.sh SUBCOMMAND [options]
 
       peers       throughput of runs, compared with Restate and DBOS
+      workloads   CPU time and bytes of a coding agent and a long chat, compared with the plain program and DBOS
       first-part  what the gateway adds to the first part of a streamed answer; no options
       teams       what a team's own logins cost
       models      the time added to steps that wait for a model
@@ -38,6 +40,7 @@ return await (
     args switch
     {
         ["peers", .. var rest] => PeersCommand.RunAsync(Subject.Peers, rest),
+        ["workloads", .. var rest] => WorkloadsCommand.RunAsync(rest),
         ["first-part", .. var rest] => PeersCommand.RunAsync(Subject.FirstPart, rest),
         ["teams", .. var rest] => PeersCommand.RunAsync(Subject.Teams, rest),
         ["models", .. var rest] => PeersCommand.RunAsync(Subject.Models, rest),
@@ -60,6 +63,7 @@ return await (
 
         // The processes that the subcommands start.
         [OurProgram.Argument] => PeersCommand.RunAsync(Subject.Peers, args),
+        [CSharpProgram.Argument, var name] => SucceedAsync(CSharpProgram.RunAsync(name)),
         [WorkerProcess.Argument] => WorkerProcess.WorkAsync(),
         [StreamProcess.Switch, var role] => SucceedAsync(StreamProcess.ServeAsync(role)),
         [Member.Argument, var role] => Member.RunAsync(role),

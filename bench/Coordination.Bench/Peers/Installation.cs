@@ -17,9 +17,14 @@ internal sealed record Installation(Login Host, Login Agent, bool OnlyTeams)
     public static readonly string Command = Path.GetFullPath("../../Coordination.Host/release/coordination", AppContext.BaseDirectory);
 
     /// <summary>With the rights that are shipped: one role for all, and one user for all agents.</summary>
-    public static async Task<Installation> SharedAsync(RabbitServer rabbit, PostgresServer postgres, CancellationToken ct)
+    public static async Task<Installation> SharedAsync(
+        RabbitServer rabbit,
+        PostgresServer postgres,
+        CancellationToken ct,
+        string? command = null
+    )
     {
-        var (virtualHost, owner) = await EmptyAsync(rabbit, postgres, ct);
+        var (virtualHost, owner) = await EmptyAsync(rabbit, postgres, ct, command);
         var host = await HostAsync(rabbit, virtualHost, owner, ct);
         var agents = await ShippedRights.NewUserAsync(rabbit, virtualHost, ShippedRights.Agent, ct);
         return new Installation(host, host with { Broker = agents.AbsoluteUri }, OnlyTeams: false);
@@ -46,11 +51,12 @@ internal sealed record Installation(Login Host, Login Agent, bool OnlyTeams)
     private static async Task<(Uri VirtualHost, string Owner)> EmptyAsync(
         RabbitServer rabbit,
         PostgresServer postgres,
-        CancellationToken ct
+        CancellationToken ct,
+        string? command = null
     )
     {
         var owner = new NpgsqlConnectionStringBuilder(await postgres.NewDatabaseAsync(ct: ct)) { MaxPoolSize = 50 }.ConnectionString;
-        await TypeAsync(["migrate", "--database", owner], ct);
+        await TypeAsync(["migrate", "--database", owner], ct, command);
         return (await rabbit.NewVirtualHostAsync(ct), owner);
     }
 
@@ -61,9 +67,9 @@ internal sealed record Installation(Login Host, Login Agent, bool OnlyTeams)
         );
 
     /// <summary>Types <c>coordination ...</c> and returns what it prints.</summary>
-    public static async Task<string> TypeAsync(string[] words, CancellationToken ct)
+    public static async Task<string> TypeAsync(string[] words, CancellationToken ct, string? command = null)
     {
-        var start = new ProcessStartInfo(Command, words)
+        var start = new ProcessStartInfo(command ?? Command, words)
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

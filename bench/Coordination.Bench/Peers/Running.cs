@@ -245,7 +245,7 @@ internal sealed partial class Running : IAsyncDisposable
     /// <summary>Processor time of all its processes so far.</summary>
     public double CpuSeconds() => processes.Sum(process => ProcessTree.CpuSeconds(process.Id) ?? 0);
 
-    private static string Url(NpgsqlConnectionStringBuilder address) =>
+    public static string Url(NpgsqlConnectionStringBuilder address) =>
         $"postgresql://{address.Username}:{address.Password}@{address.Host}:{address.Port}/{address.Database}";
 
     public async ValueTask DisposeAsync()

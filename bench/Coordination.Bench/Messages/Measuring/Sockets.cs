@@ -5,12 +5,13 @@ using System.Runtime.InteropServices;
 namespace Coordination.Bench.Messages.Measuring;
 
 /// <summary>
-/// What the kernel has counted on a process's connections to one port, through <c>ss</c>. Both sides of these protocols write
+/// What the kernel has counted on a process's connections, or on those to one port, through <c>ss</c>. Both sides of these protocols write
 /// without delay, so a segment with data is a write: an answer of the database is a round trip.
 /// </summary>
 internal sealed class Sockets
 {
     private readonly Dictionary<string, Segments> byLocalAddress = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> bytesByLocalAddress = new(StringComparer.Ordinal);
 
     /// <summary>Segments with data since an earlier reading. What a connection did that has ended meanwhile is not known.</summary>
     public Segments Since(Sockets earlier) =>
@@ -19,10 +20,14 @@ internal sealed class Sockets
             (sum, connection) => sum + connection.Value - earlier.byLocalAddress.GetValueOrDefault(connection.Key)
         );
 
+    /// <summary>Bytes in both directions since an earlier reading, without retransmissions.</summary>
+    public long BytesSince(Sockets earlier) =>
+        bytesByLocalAddress.Sum(connection => connection.Value - earlier.bytesByLocalAddress.GetValueOrDefault(connection.Key));
+
     /// <summary>Null where there is no <c>ss</c> or it shows nothing.</summary>
-    public static async Task<Sockets?> ReadAsync(int process, int port, CancellationToken ct)
+    public static async Task<Sockets?> ReadAsync(int process, int? port, CancellationToken ct)
     {
-        var info = new ProcessStartInfo("ss", ["-tinpH", "dport", "=", $":{port}"])
+        var info = new ProcessStartInfo("ss", port is null ? ["-tinpH"] : (string[])["-tinpH", "dport", "=", $":{port}"])
         {
             UseShellExecute = false,
             RedirectStandardOutput = true,
@@ -47,6 +52,7 @@ internal sealed class Sockets
                 continue;
             var local = connection.Split(' ', StringSplitOptions.RemoveEmptyEntries)[3];
             found.byLocalAddress[local] = new Segments(Number("data_segs_out:", counters), Number("data_segs_in:", counters));
+            found.bytesByLocalAddress[local] = Number("bytes_acked:", counters) + Number("bytes_received:", counters);
         }
         return found.byLocalAddress.Count == 0 ? null : found;
     }

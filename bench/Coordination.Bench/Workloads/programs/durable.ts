@@ -17,10 +17,7 @@ const coder = agent('coder.v1', { input: Coding, output }, async (job, ctx) => {
       read_file: ctx.tool('read_file', 'pure', cut),
       apply_patch: ctx.tool('apply_patch', 'keyed', cut, { scope: ['call'], approval: job.approves }),
     },
-    ...(job.keepsSummaries && {
-      kept: first => ctx.kept('state', first) as Promise<State>,
-      keep: state => ctx.keep('state', state),
-    }),
+    ...(job.keepsSummaries && { kept: first => ctx.kept('state', first) as Promise<State>, keep: state => ctx.keep('state', state) }),
   })
   const result = { starts }
   starts = 0

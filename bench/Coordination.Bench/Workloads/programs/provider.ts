@@ -49,7 +49,6 @@ function nextMessage(messages: Message[]): { content: string | null; tool_calls?
 }
 
 function answer(messages: Message[], isStreamed: boolean, response: ServerResponse): void {
-  // Counting the text, and not the JSON, makes every client summarize after the same call.
   const bytes = messages.reduce((sum, message) => sum + textOf(message).length, 0)
   counts.calls++
   counts.promptBytes += bytes

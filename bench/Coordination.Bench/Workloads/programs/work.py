@@ -76,7 +76,9 @@ async def code(
             await keep({"messages": messages, "calls": calls})
 
 
-async def reply(model: AsyncOpenAI, messages: list[Any], publish: Callable[[str], None] | None = None) -> dict[str, str]:
+async def reply(
+    model: AsyncOpenAI, messages: list[Any], publish: Callable[[str], None] | None = None
+) -> dict[str, str]:
     texts: list[str] = []
     async for part in await model.chat.completions.create(model="scripted", messages=messages, stream=True):
         if part.choices and (text := part.choices[0].delta.content):
