@@ -164,13 +164,24 @@ public sealed class A_shop_s_chat(ChatApplication desk, ChatPage page, A_shop_s_
     [InlineData("rich", "image/svg+xml", "data:image/svg+xml;base64,AAAA", "one of the types")]
     [InlineData("rich", "image/png", "https://files.example.org/cup.png", "data URL")]
     [InlineData("rich", "image/png", "data:text/html;base64,AAAA", "data URL")]
-    [InlineData("rich", "image/png", "", "700 KB")]
+    [InlineData("rich", "image/png", "", "700 KB in all. Scale a picture down")]
     public async Task Refuses_a_file_of_another_type_place_or_size(string entry, string mediaType, string url, string cause)
     {
         await LoadAsync(entry);
         var files = Files(mediaType, url == "" ? $"data:image/png;base64,{new string('A', 960_000)}" : url);
 
         (await page.DoAsync("send", new { text = "files", files })).Error.ShouldNotBeNull().ShouldContain(cause);
+    }
+
+    [Theory]
+    [InlineData("chat", "Scale a picture down")]
+    [InlineData("chat", "prepareSendMessagesRequest")]
+    [InlineData("conversations/c/turns", "send its id, which the agent can fetch in a read")]
+    public async Task Names_a_remedy_for_a_request_above_the_limit(string route, string remedy)
+    {
+        var reply = await desk.As(subject).PostAsync($"agents/rich/{route}", new { input = new string('A', 1 << 20) });
+
+        reply.ShouldBeRefused(413, "TOO_LARGE")["detail"].ShouldNotBeNull().ShouldContain(remedy);
     }
 
     [Fact]

@@ -40,7 +40,7 @@ internal sealed class ChatEndpoints(
 
     private async Task<IResult> SendAsync(HttpContext http)
     {
-        var (request, token) = (UiRequest.Read(await RequestBody.ReadAsync(http.Request)), http.RequestAborted);
+        var (request, token) = (UiRequest.Read(await RequestBody.ReadAsync(http.Request, ChatText.SendLess)), http.RequestAborted);
         var conversation = await OpenAsync(http, request.ChatId);
         streams.Enter(http);
         if (!request.IsAnswer)

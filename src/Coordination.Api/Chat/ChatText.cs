@@ -14,6 +14,11 @@ internal sealed record ChatFile(string? MediaType, string? Url, string? Filename
 /// <summary>Converts between a chat's messages and an agent's input and output, by the pointers of its entry. Pure.</summary>
 internal static class ChatText
 {
+    /// <summary>The AI SDK sends the whole chat unless it is told otherwise, so the cause is either a file or the earlier messages.</summary>
+    public const string SendLess = $"{SendSmallerFiles} In a long chat, send only the last message, with prepareSendMessagesRequest.";
+
+    private const string SendSmallerFiles =
+        "Scale a picture down, or upload it to your own storage and send its id, which the agent can fetch in a read.";
     private const int MaxFiles = 10;
 
     /// <summary>As Base64, this leaves room for the rest of a request.</summary>
@@ -47,8 +52,18 @@ internal static class ChatText
             throw new ToolRefusal(RefusalCode.InvalidInput, "This agent takes no files.");
         if (files.Any(file => !chat.FileTypes.Contains(file.MediaType, StringComparer.Ordinal)))
             throw new ToolRefusal(RefusalCode.InvalidInput, $"A file must have one of the types {string.Join(", ", chat.FileTypes)}.");
-        if (files.Count > MaxFiles || files.Sum(SizeOf) > MaxFileBytes)
-            throw new ToolRefusal(RefusalCode.TooLarge, $"A message can have {MaxFiles} files with {MaxFileBytes / 1024} KB in all.");
+        if (
+            (
+                files.Count > MaxFiles ? "Send them in several messages."
+                : files.Sum(SizeOf) > MaxFileBytes ? SendSmallerFiles
+                : null
+            ) is
+            { } remedy
+        )
+            throw new ToolRefusal(
+                RefusalCode.TooLarge,
+                $"A message can have {MaxFiles} files with {MaxFileBytes / 1024} KB in all. {remedy}"
+            );
     }
 
     private static int SizeOf(ChatFile file)

@@ -7,22 +7,27 @@ namespace Coordination.Api;
 /// <summary>Buffers a request's body up to the limit, and refuses JSON that different readers would read differently. The methods throw <see cref="ToolRefusal"/>.</summary>
 internal static class RequestBody
 {
+    /// <summary>There is no route for uploads, and an agent's read can fetch megabytes.</summary>
+    public const string SendReference = "Store large content elsewhere, and send its id, which the agent can fetch in a read.";
+
     private const int MaxBytes = 1024 * 1024;
     private const int FirstBytes = 16 * 1024;
     private static readonly TimeSpan LongestUpload = TimeSpan.FromMinutes(2);
 
     /// <summary>Also requires the content type of JSON, which a form of another site cannot send.</summary>
-    public static async Task<JsonElement> ReadAsync(HttpRequest request) =>
+    /// <param name="request">The request.</param>
+    /// <param name="remedy">What the caller of this route does about a body that is too large.</param>
+    public static async Task<JsonElement> ReadAsync(HttpRequest request, string remedy = SendReference) =>
         request.HasJsonContentType()
-            ? JsonElement.Parse(await ReadBytesAsync(request))
+            ? JsonElement.Parse(await ReadBytesAsync(request, remedy))
             : throw new ToolRefusal(RefusalCode.NotJson, "Send the body with the header Content-Type: application/json.");
 
     /// <summary>Returns the JSON without a byte-order mark. A second call returns the same.</summary>
-    public static async Task<byte[]> ReadBytesAsync(HttpRequest request)
+    public static async Task<byte[]> ReadBytesAsync(HttpRequest request, string remedy = SendReference)
     {
         if (request.HttpContext.Features.Get<Received>() is { } received)
             return received.Json;
-        var body = await ReceiveAsync(request.HttpContext);
+        var body = await ReceiveAsync(request.HttpContext, remedy);
         var json = body.Span.StartsWith("\uFEFF"u8) ? body[3..].ToArray() : body.ToArray();
         if (!IsStrictJson(json))
             throw new ToolRefusal(
@@ -36,7 +41,7 @@ internal static class RequestBody
     }
 
     /// <summary>Reserves each buffer before it is filled, so that stalled uploads are refused instead of exhausting the memory.</summary>
-    private static async Task<ReadOnlyMemory<byte>> ReceiveAsync(HttpContext http)
+    private static async Task<ReadOnlyMemory<byte>> ReceiveAsync(HttpContext http, string remedy)
     {
         var (limit, request) = (http.RequestServices.GetRequiredService<UploadLimit>(), http.Request);
         using var late = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
@@ -61,7 +66,7 @@ internal static class RequestBody
                     return buffer.AsMemory(0, length);
                 length += read;
             }
-            throw new ToolRefusal(RefusalCode.TooLarge, "The request is larger than the limit of 1 MB.");
+            throw new ToolRefusal(RefusalCode.TooLarge, $"The request is larger than the limit of 1 MB. {remedy}");
         }
         catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
         {

@@ -179,7 +179,7 @@ internal sealed partial class ToolRuns
         new(RefusalCode.InvalidAnswer, $"The answer does not fit the question, which stays open. {cause}");
 
     private static string? Mismatch(RunQuestion question, JsonElement answer) =>
-        JsonSize.Of(answer) > MaxAnswerBytes ? $"It is larger than {MaxAnswerBytes / 1024} KB."
+        JsonSize.Of(answer) > MaxAnswerBytes ? $"It is larger than {MaxAnswerBytes / 1024} KB. Shorten it, or answer with a reference."
         : question.Asked.Schema is { } schema && JsonShape.Problems(schema, answer, "answer") is [var problem, ..]
             ? $"{problem.Path}: {problem.Message}"
         : null;

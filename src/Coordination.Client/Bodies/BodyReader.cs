@@ -68,7 +68,7 @@ internal sealed class BodyReader(SqlDialect sql, Func<Statement, CancellationTok
         if (bytes > BodyLimits.MaxTogether)
         {
             throw new BodyFault(
-                $"{name}: including the outputs of other steps, it has {bytes:N0} bytes; {BodyLimits.MaxTogether:N0} are allowed."
+                $"{name}: including the outputs of other steps, it has {bytes:N0} bytes; {BodyLimits.MaxTogether:N0} are allowed. Select less with inputFrom, or let those steps return references."
             );
         }
     }

@@ -9,7 +9,8 @@ internal static class StoredRequest
     /// <summary>A command has this much room beside the largest input and the largest answers.</summary>
     private const int MaxBytes = 3 * 1024;
 
-    public const string TooLarge = "The caller's identity and the request's body must not exceed 3 KB together.";
+    public const string TooLarge =
+        "The caller's identity and the request's body must not exceed 3 KB together. Pass fewer claims, or put the data into the input.";
 
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
     {

@@ -14,14 +14,14 @@ internal static class JsonBody
         if (request.ContentType is null || !request.ContentType.StartsWith("application/json", StringComparison.OrdinalIgnoreCase))
             throw Refusal.Of(HttpStatusCode.UnsupportedMediaType, "NOT_JSON", "The request is not application/json");
         if (request.ContentLength > MaxBytes)
-            throw Refusal.Of(HttpStatusCode.RequestEntityTooLarge, "TOO_LARGE", "The request is larger than 1 MB");
+            throw TooLarge();
         using var body = new MemoryStream();
         var buffer = new byte[16 * 1024];
         for (int read; (read = await request.Body.ReadAsync(buffer, cancellationToken)) > 0; )
         {
             body.Write(buffer, 0, read);
             if (body.Length > MaxBytes)
-                throw Refusal.Of(HttpStatusCode.RequestEntityTooLarge, "TOO_LARGE", "The request is larger than 1 MB");
+                throw TooLarge();
         }
         try
         {
@@ -49,4 +49,12 @@ internal static class JsonBody
                 .Message.Split(" Path:", 2)[0]
                 .Replace(typeof(JsonBody).Namespace + ".", "", StringComparison.Ordinal)
                 .Replace(typeof(MonitorJson).Namespace + ".", "", StringComparison.Ordinal);
+
+    private static Refusal TooLarge() =>
+        Refusal.Of(
+            HttpStatusCode.RequestEntityTooLarge,
+            "TOO_LARGE",
+            "The request is larger than 1 MB",
+            "Select fewer items at a time. For a large correction of a rerun, use `coordination runs again`, which takes 8 MB."
+        );
 }

@@ -35,7 +35,14 @@ public abstract record RunAction
     public sealed record CancelBallot(Guid BallotId, string RequestedBy) : RunAction;
 
     /// <summary>Send one attempt to compensate a step.</summary>
-    public sealed record Compensate(string StepId, int Attempt, TimeSpan Timeout) : RunAction;
+    public sealed record Compensate(string StepId, int Attempt, TimeSpan Timeout) : RunAction
+    {
+        /// <summary>The input with references in place of <see cref="Bodies"/>; null if it fits into the message as it is.</summary>
+        internal JsonElement? LightInput { get; init; }
+
+        /// <inheritdoc cref="Dispatch.Bodies"/>
+        internal IReadOnlyDictionary<string, byte[]> Bodies { get; init; } = ImmutableDictionary<string, byte[]>.Empty;
+    }
 
     /// <summary>Store a command that was already sent, <see cref="Dispatch"/> or <see cref="Compensate"/>, as an open claim for any worker of its type.</summary>
     internal sealed record Leave(RunAction Command) : RunAction;

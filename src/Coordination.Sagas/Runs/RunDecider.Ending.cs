@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 
@@ -355,13 +356,16 @@ internal sealed partial class RunDecider
             return;
         var undo = run.CompensationOf(id)!;
         // An oversized command would roll back this decision and every later one, so the run would never end.
-        if (UndoBytes(id, undo) is var bytes && bytes > context.Limits.MaxCompensationBytes)
+        if (
+            JsonSize.AsSent(UndoInput(id, undo).Input) + BytesBesideUndoInput(id, undo) is var bytes
+            && bytes > context.Limits.MaxCompensationBytes
+        )
         {
             CompensationFailed(
                 id,
                 FailureClass.Permanent,
                 ReasonCode.ContractInvalid,
-                $"input and output have {bytes} bytes together; at most {context.Limits.MaxCompensationBytes} fit into the compensation command",
+                $"input and output have {bytes} bytes together; at most {context.Limits.MaxCompensationBytes} fit into the compensation command: give the compensation an input of its own",
                 incidentId: null
             );
             return;
@@ -371,16 +375,38 @@ internal sealed partial class RunDecider
         Record(sent.CleanUp is null ? HistoryEvents.StepCompensating : HistoryEvents.CleanUpStarted, id, sent.Attempt);
     }
 
-    private RunAction.Compensate CompensateCommand(StepState step) =>
-        new(step.Id, step.Attempt, TimeoutOf(run.CompensationOf(step.Id)!.TimeoutMs));
+    private RunAction.Compensate CompensateCommand(StepState step)
+    {
+        var undo = run.CompensationOf(step.Id)!;
+        var command = new RunAction.Compensate(step.Id, step.Attempt, TimeoutOf(undo.TimeoutMs));
+        return UndoInput(step.Id, undo) is (var light, { Count: > 0 } bodies)
+            ? command with
+            {
+                LightInput = light,
+                Bodies = bodies,
+            }
+            : command;
+    }
+
+    /// <summary>An input and an output that each fit into a message may not fit together. The step has acted by then, so its input makes room.</summary>
+    private (JsonElement? Input, IReadOnlyDictionary<string, byte[]>? Bodies) UndoInput(string id, CompensationPlan undo)
+    {
+        var (input, room) = (undo.Input ?? Input(id).Input, context.Limits.MaxCompensationBytes - BytesBesideUndoInput(id, undo));
+        if (input is not { ValueKind: JsonValueKind.Object } members || JsonSize.AsSent(input) <= room)
+            return (input, null);
+        // A message escapes more characters than a stored value does.
+        var parts = new LargeParts();
+        return (parts.TakeMembersFrom(members, room / MostBytesOfEscape), parts.Bodies);
+    }
+
+    private const int MostBytesOfEscape = 6;
 
     private const string NotBegun = "no worker had started it";
 
     private bool IsWithdrawn(StepState step) => context.Withdrawn.Contains((step.Id, step.Attempt));
 
-    private int UndoBytes(string id, CompensationPlan undo) =>
-        JsonSize.AsSent(undo.Input ?? Input(id).Input)
-        + JsonSize.AsSent(undo.Input is null ? plan[id].OmittedInput : null)
+    private int BytesBesideUndoInput(string id, CompensationPlan undo) =>
+        JsonSize.AsSent(undo.Input is null ? plan[id].OmittedInput : null)
         + JsonSize.AsSent(At(id).Output)
         + (At(id).Records?.Sum(record => JsonSize.AsSent(record.Value.Value) + (4 * record.Key.Length)) ?? 0);
 

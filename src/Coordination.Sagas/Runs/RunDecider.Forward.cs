@@ -83,7 +83,7 @@ internal sealed partial class RunDecider
             bytes > context.Limits.MaxOutputBytes
                 ? $"the output has {bytes} bytes, at most {context.Limits.MaxOutputBytes} are allowed: return a reference instead"
             : kept > context.Limits.MaxStoredBytes
-                ? $"the output has {bytes} bytes; with it the run would store {kept} of at most {context.Limits.MaxStoredBytes}: return a reference instead"
+                ? $"the output has {bytes} bytes; with it the run would store {kept} of at most {context.Limits.MaxStoredBytes}: raise the host's Runs:MaxStoredBytes, or let the steps return less"
             : RecordsFault(step, message.Records) ?? EventRules.Fault(message.Events ?? []);
         if (detail is not null)
         {
@@ -229,7 +229,7 @@ internal sealed partial class RunDecider
         var (bytes, limit) = (JsonSize.Of(input), InputLimit(id));
         return bytes <= limit || (bytes <= BodyLimits.Most && JsonSize.Of(Light(input, limit).Input) <= limit)
             ? null
-            : $"the input has {bytes} bytes including the outputs of earlier steps; at most {BodyLimits.Most} are allowed";
+            : $"the input has {bytes} bytes including the outputs of earlier steps; at most {BodyLimits.Most} are allowed: select less with inputFrom, or let those steps return references";
     }
 
     // No attempt outlives its run.

@@ -110,10 +110,10 @@ internal sealed partial class RunDecider
     private string? AnswerProblem(StepState step, JsonElement answer)
     {
         var added = BytesAdded(step, answer);
-        return
-            StoredBytes + added > context.Limits.MaxStoredBytes
-            || (step.Answers?.Values.Sum(a => JsonSize.Of(a)) ?? 0) + added > context.Limits.MaxAnswerBytes
-            ? $"The answer of {JsonSize.Of(answer)} bytes exceeds the run's storage limit."
+        return (step.Answers?.Values.Sum(a => JsonSize.Of(a)) ?? 0) + added > context.Limits.MaxAnswerBytes
+                ? $"The answer has {JsonSize.Of(answer)} bytes, and all answers to a step may have {context.Limits.MaxAnswerBytes}. Shorten it, or answer with a reference."
+            : StoredBytes + added > context.Limits.MaxStoredBytes
+                ? $"The answer of {JsonSize.Of(answer)} bytes exceeds the run's storage limit. Shorten it, or raise the host's Runs:MaxStoredBytes."
             : AnswerCheck.Mismatch(step.Question!, answer);
     }
 

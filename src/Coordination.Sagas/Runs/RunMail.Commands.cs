@@ -102,7 +102,7 @@ internal sealed partial class RunMail
             Contract =
                 cleanUp?.CommandContract
                 ?? (plan.AgentType == step.AgentType ? TurnContract.Unmark(run[undo.StepId].Contract ?? step.Contract) : null),
-            Input = plan.Input ?? OwnInput(run, step),
+            Input = undo.LightInput ?? plan.Input ?? OwnInput(run, step),
             OmittedInput = plan.Input is null ? step.OmittedInput : null,
             RequestedAfterAttempt = run[undo.StepId].UndoRequestedAfter,
             Output = cleanUp is null ? run[undo.StepId].Output!.Value : EmptyObject,

@@ -147,7 +147,8 @@ internal sealed partial class RunMail(EnvelopeFactory envelopes, RunLimits limit
 
     private static void Store(IUnitOfWork work, Guid runId, RunAction command)
     {
-        if (command is not RunAction.Dispatch { Bodies: { Count: > 0 } bodies })
+        var bodies = command is RunAction.Dispatch step ? step.Bodies : ((RunAction.Compensate)command).Bodies;
+        if (bodies.Count == 0)
             return;
         foreach (var statement in BodyStore.Insertions(work.Dialect, runId, bodies, isPayload: true))
             work.Execute(statement);
@@ -174,7 +175,7 @@ internal sealed partial class RunMail(EnvelopeFactory envelopes, RunLimits limit
                 Reason = ReasonCode.ContractInvalid,
                 IncidentId = $"{envelope.MessageId:N}",
                 Detail =
-                    $"The step's input is too large for a message. Agents of type '{agentType}' do not use the .NET library, so they cannot read input that is stored outside the message.",
+                    $"The step's input is too large for a message. Agents of type '{agentType}' do not use the .NET library, so they cannot read input that is stored outside the message. Pass them a reference instead.",
                 Compensating = command is CompensateStep ? true : null,
             },
             envelope

@@ -14,6 +14,9 @@ internal sealed record QuestionTerms(TimeSpan? OpenFor = null)
     public JsonElement? DefaultAnswer { get; private init; }
     public AnswerForm? Form { get; private init; }
 
+    /// <summary>The tool whose call a person approves; null for any other question.</summary>
+    public string? Tool { get; private init; }
+
     /// <summary>Ignores members that have their declared default, so that a new optional member does not ask people again.</summary>
     private string? SubjectHash { get; init; }
 
@@ -33,7 +36,12 @@ internal sealed record QuestionTerms(TimeSpan? OpenFor = null)
             };
 
     /// <summary>Adds a tool call as the subject. The question's text identifies the call, so the subject needs no hash.</summary>
-    public QuestionTerms ForCall(string tool, JsonElement arguments) => this with { Subject = WholeJson.Of(new { tool, arguments }) };
+    public QuestionTerms ForCall(string tool, JsonElement arguments) =>
+        this with
+        {
+            Tool = tool,
+            Subject = WholeJson.Of(new { tool, arguments }),
+        };
 
     /// <summary>Returns everything that an answer covers.</summary>
     public string Identify(string text) => SubjectHash is null ? text : $"{text}\0{SubjectHash}";

@@ -47,6 +47,21 @@ internal sealed partial class StepQuestions(
             note = $"The last answer was refused ({Text.Bounded(fault, 300).TrimEnd('.')}). ";
         }
 
+        if (
+            terms.Tool is { } tool
+            && (question.Length > InputRequired.MaxQuestionLength || JsonSize.AsSent(terms.Subject) > InputRequired.MaxValueBytes)
+        )
+        {
+            throw suspension.Raise(
+                new PermanentFailure(
+                    $"A call of {Text.Bounded(tool, 100)} needs approval, but a person can be shown only "
+                        + $"{InputRequired.MaxValueBytes / 1024} KB of its arguments, so it was not made. Tell the model in the tool's description to "
+                        + "split large work into several calls, or let the tool take a reference.",
+                    ReasonCode.ContractInvalid
+                )
+            );
+        }
+
         if (question.Length > InputRequired.MaxQuestionLength)
         {
             // Raised like the question itself: an agent that catches it must not go on as if it had an answer.

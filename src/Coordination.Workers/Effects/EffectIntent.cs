@@ -206,6 +206,13 @@ internal sealed record EffectIdentity(string Key, byte[] Args, string ArgsHash, 
 /// <param name="PromptBytes">Measures the prompt, which only a budget or a limit on tokens needs.</param>
 internal sealed record ModelCall(PriceLookup Lookup, int? MaxOutputTokens, ModelPrice? Price, Func<long> PromptBytes)
 {
+    public const string EmbeddingOperation = "embeddings";
+
+    /// <summary>The remedy for an answer that is too large to record.</summary>
+    public const string ShorterAnswer =
+        "Limit the output tokens, or ask for fewer or smaller files. To generate a large file, call the provider in an effect that stores the file "
+        + "and returns its id.";
+
     /// <summary>Without a limit, an answer is expected to have this many tokens. A limit per minute is corrected by the real usage afterwards.</summary>
     private const int UsualOutput = 500;
 

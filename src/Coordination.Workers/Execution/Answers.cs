@@ -27,7 +27,11 @@ internal sealed class Answers(EnvelopeFactory envelopes, WorkerIdentity identity
         }
         catch (ArgumentException exception)
         {
-            var verdict = new Verdict(FailureClass.Permanent, ReasonCode.ContractInvalid, "The step's result is too large for a message.");
+            var verdict = new Verdict(
+                FailureClass.Permanent,
+                ReasonCode.ContractInvalid,
+                "The step's result is too large for a message. Store large values elsewhere, and return references."
+            );
             reply = AttemptFailures.Fail(logger, agent, command, verdict, exception);
             return To(command, asked, agent, reply.Message);
         }

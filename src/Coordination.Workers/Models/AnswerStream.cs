@@ -77,7 +77,12 @@ internal sealed class AnswerStream(bool separatesUsage)
                 if ((size += 1 + update.Contents.Sum(SizeOf)) > BodyLimits.Most)
                 {
                     throw new CallFailedException(
-                        new(Certain: false, Retryable: false, ReasonCode.ContractInvalid, $"The answer exceeds {BodyLimits.Most >> 20} MB.")
+                        new(
+                            Certain: false,
+                            Retryable: false,
+                            ReasonCode.ContractInvalid,
+                            $"The answer exceeds {BodyLimits.Most >> 20} MB. {ModelCall.ShorterAnswer}"
+                        )
                     );
                 }
 

@@ -65,7 +65,7 @@ internal sealed class EmbeddingCall(
     string? backend
 ) : IChatClient
 {
-    public const string Operation = "embeddings";
+    public const string Operation = ModelCall.EmbeddingOperation;
 
     public async Task<ChatResponse> GetResponseAsync(
         IEnumerable<ChatMessage> messages,

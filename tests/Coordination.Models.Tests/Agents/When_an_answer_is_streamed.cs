@@ -315,7 +315,7 @@ public sealed class When_an_answer_is_streamed
 
         var replay = (await context.NextAttemptAsync()).Model(endless);
 
-        (await Should.ThrowAsync<EffectFailure>(TextAsync(replay))).Detail.ShouldBe("The answer exceeds 8 MB.");
+        (await Should.ThrowAsync<EffectFailure>(TextAsync(replay))).Detail.ShouldBe($"The answer exceeds 8 MB. {ModelCall.ShorterAnswer}");
     }
 
     [Fact]

@@ -175,7 +175,9 @@ public sealed class When_a_value_is_too_large_for_a_message
 
         Should
             .Throw<BodyFault>(() => Read(Parsed($"[{one},{one},{one}]"), Nothing))
-            .Message.ShouldBe("input: including the outputs of other steps, it has 25,165,824 bytes; 16,777,216 are allowed.");
+            .Message.ShouldBe(
+                "input: including the outputs of other steps, it has 25,165,824 bytes; 16,777,216 are allowed. Select less with inputFrom, or let those steps return references."
+            );
     }
 
     private static readonly Dictionary<string, byte[]> Nothing = [];

@@ -32,9 +32,14 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
             throw Refusal.NotFound($"Run {run.RunId} has no such step. Its steps: {string.Join(", ", run.Steps.Select(step => step.Id))}.");
         var target = $"export for replay of {(stepId is null ? "" : $"step {stepId} of ")}run {run.RunId}";
         await audit.WriteAsync(new AuditEntry(viewer, AuditKind.PayloadRead, target, run.RunId, "done"), cancellationToken);
-        var (steps, size) = (new List<StepRecording>(), new Size(isOneStep: stepId is not null));
+        var (steps, total) = (new List<StepRecording>(), 0L);
         foreach (var step in run.Steps.Where(step => stepId is null || step.Id == stepId))
+        {
+            var size = new Size(run.RunId, step.Id);
             steps.Add(await StepAsync(file, run, step, size, cancellationToken));
+            if ((total += size.Characters) > RecordingFile.MaxValues)
+                throw TooLarge($"Export one step at a time: `{PrintedCommand.Of("runs export", $"{run.RunId}").Option("step", step.Id)}`.");
+        }
         return new RunRecording(run.RunId, file.Run.Tenant, file.Run.Name, RunJson.NameOf(run.Status), steps)
         {
             RootRunId = run.Steps[0].OriginalRootId ?? await RootAsync(run.RunId, cancellationToken),
@@ -385,20 +390,26 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
     /// <summary>Serializes a value exactly as in the message to the worker.</summary>
     private static string TextOf(JsonElement value) => Encoding.UTF8.GetString(PlainJson.Text(value.WriteTo));
 
-    /// <summary>Ends an export as soon as it is too large.</summary>
-    private sealed class Size(bool isOneStep)
+    private static Refusal TooLarge(string remedy) =>
+        Refusal.Of(
+            HttpStatusCode.BadRequest,
+            "TOO_LARGE",
+            "The export is too large",
+            $"An export holds at most {RecordingFile.MaxValues >> 20} MB of values. {remedy}"
+        );
+
+    /// <summary>Ends an export as soon as one step is too large.</summary>
+    private sealed class Size(Guid runId, string stepId)
     {
-        private long characters;
+        public long Characters { get; private set; }
 
         public string Add(string value) =>
-            (characters += value.Length) <= RecordingFile.MaxValues
+            (Characters += value.Length) <= RecordingFile.MaxValues
                 ? value
-                : throw Refusal.Of(
-                    HttpStatusCode.BadRequest,
-                    "TOO_LARGE",
-                    "The export is too large",
-                    $"An export holds at most {RecordingFile.MaxValues >> 20} MB of values."
-                        + (isOneStep ? " This step alone has more." : " Export one step: `coordination runs export RUN --step STEP`.")
+                : throw TooLarge(
+                    $"Step '{stepId}' alone has more, so it cannot be replayed offline. "
+                        + $"Read its calls with `{PrintedCommand.Of("runs show", $"{runId}").Option("step", stepId)}`. "
+                        + "To export such work, run it with a smaller input, or divide it into child runs."
                 );
     }
 }

@@ -27,7 +27,7 @@ internal sealed class CallResults(StepJournal journal)
             return typeof(T) == typeof(NoResult)
                 ? default!
                 : throw new PermanentFailure(
-                    $"{intent.Tool.Id} was done, but {state.Detail ?? "its result was not kept"}. Return what is small and can be written as JSON, for example a reference.",
+                    $"{intent.Tool.Id} was done, but {state.Detail ?? "its result was not kept"}. {RemedyFor(intent)}",
                     ReasonCode.ContractInvalid
                 );
         }
@@ -64,6 +64,14 @@ internal sealed class CallResults(StepJournal journal)
     /// <summary>Whether the refusal of a read's result ends the step even if the agent catches it. Plain JSON has no type that could lose anything.</summary>
     public bool EndsStep<T>(PermanentFailure refusal) =>
         journal.Defaults.RefusesHiddenState && refusal.ReasonCode == ReasonCode.ContractInvalid && typeof(T) != typeof(JsonElement);
+
+    private static string RemedyFor(EffectIntent intent) =>
+        intent.Model?.Operation switch
+        {
+            null => "Return what is small and can be written as JSON, for example a reference.",
+            ModelCall.EmbeddingOperation => "Send fewer inputs in one call, or ask for fewer dimensions.",
+            _ => ModelCall.ShorterAnswer,
+        };
 
     private static string Describe(ValueLoss loss, EffectIntent intent) =>
         $"The journal cannot restore {(loss.Pointer.Length == 0 ? "" : $"the member {loss.Member} of ")}the result of {intent.Tool.Id}. {ValueLoss.Remedy}";
