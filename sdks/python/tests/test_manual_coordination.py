@@ -276,6 +276,26 @@ async def chat(line: Line, ctx: Context) -> Line:
     return Line(text=answer.choices[0].message.content or "")
 
 
+class PhotoLine(Line):
+    photo_id: str
+
+
+def data_url_of(owner: str | None, photo_id: str) -> str:
+    return "data:image/jpeg;base64," + (owner or photo_id).ljust(7_000_000, "A")
+
+
+@agent("viewer.v1")
+async def viewer(line: PhotoLine, ctx: Context) -> list[int]:
+    owner = ctx.caller.subject if ctx.caller else None
+    url = await ctx.read("photo", line.photo_id, lambda: data_url_of(owner, line.photo_id), returns=str)
+    ctx.conversation.append({"role": "user", "content": line.text})
+    photo: Any = {"role": "user", "content": [{"type": "image_url", "image_url": {"url": url}}]}
+    model = AsyncOpenAI(**ctx.model("main"))
+    answer = await model.chat.completions.create(model="small", messages=[*ctx.conversation.history, photo])
+    ctx.conversation.append(answer.choices[0].message)
+    return [ctx.conversation.stored_bytes, ctx.conversation.limit_bytes]
+
+
 @agent("notes.v1")
 async def notes(line: Line, ctx: Context) -> Notes:
     ctx.conversation.include_interrupted(lambda request: redact(request["text"]))
@@ -469,6 +489,17 @@ def test_the_model_of_a_second_turn_gets_the_first(host: TestHost) -> None:
     assert replies == ["Hello.", "Ann."]
     prompt = host.model_requests("main")[1]["messages"]
     assert [message["content"] for message in prompt] == ["I am Ann.", "Hello.", "Who am I?"]
+
+
+def test_a_history_has_a_text_once_and_none_of_a_fetched_picture(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COORDINATION_BIN", COMMAND)
+    with TestHost([viewer], defaults="0.7", models={"main": ["A cup.", "A pot."]}) as host:
+        host.run_to_end(host.turn(viewer, "ann", PhotoLine(text="x" * 100_000, photo_id="p1")))
+
+        stored, limit = host.run_to_end(host.turn(viewer, "ann", PhotoLine(text="And this?", photo_id="p2")))
+
+        assert (stored // 1000, limit) == (100, 8 * 1024 * 1024)
+        assert len(str(host.model_requests("main")[1])) > 7_100_000
 
 
 def test_a_failed_turn_leaves_its_acts_but_not_its_state_and_a_turn_trims_the_history(host: TestHost) -> None:

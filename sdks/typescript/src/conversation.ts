@@ -8,14 +8,22 @@ import { currentScope } from './scope.ts'
 interface Stored {
   key: string
   turn: number
+  storedBytes?: number
+  limitBytes?: number
   history: unknown[]
   interrupted: { index: number; input: unknown }[]
 }
+
+const LIMIT_OF_OLDER_GATEWAYS = 8 * 1024 * 1024
 
 /** What the earlier turns have left. This turn's changes are stored only if it completes. */
 export class Conversation {
   readonly key: string
   readonly turn: number
+  /** The size of the history that the earlier turns have left. This turn's changes do not count. */
+  readonly storedBytes: number
+  /** The size above which the history is full. A turn that adds to it then fails before it calls a model. */
+  readonly limitBytes: number
   readonly #start: StartMessage
   #items: unknown[]
   #interrupted: Stored['interrupted']
@@ -24,6 +32,9 @@ export class Conversation {
     const stored = start.conversation as Stored
     this.key = stored.key
     this.turn = stored.turn
+    // An older gateway reports no size, and stores each text twice.
+    this.storedBytes = stored.storedBytes ?? 2 * Buffer.byteLength(encode(stored.history))
+    this.limitBytes = stored.limitBytes ?? LIMIT_OF_OLDER_GATEWAYS
     this.#start = start
     this.#items = stored.history
     this.#interrupted = stored.interrupted
@@ -34,7 +45,7 @@ export class Conversation {
    * interrupted, appears as items with `role` and `content`.
    */
   history<Item = JsonObject>(): Item[] {
-    return structuredClone(this.#items) as Item[]
+    return cloneOf(this.#items) as Item[]
   }
 
   /** Adds items to the history. Call it in the agent's own code, not in a tool or an effect. */
@@ -78,6 +89,12 @@ export class Conversation {
     this.#items = [...this.#items.slice(0, keep), ...items]
     this.#interrupted = this.#interrupted.filter(({ index }) => index < keep)
   }
+}
+
+/** Unlike `structuredClone`, it shares the strings, which are most of a history. */
+function cloneOf(json: unknown): unknown {
+  if (typeof json !== 'object' || json === null) return json
+  return Array.isArray(json) ? json.map(cloneOf) : Object.fromEntries(Object.entries(json).map(([name, value]) => [name, cloneOf(value)]))
 }
 
 /** This turn sees the items as later turns will. */

@@ -147,6 +147,18 @@ export const chat = agent('chat.v1', { input: Line, output: Line }, async (line,
   return { text: message.content ?? '' }
 })
 
+const dataUrlOf = (owner: string | undefined, id: string) => `data:image/jpeg;base64,${(owner ?? id).padEnd(7_000_000, 'A')}`
+
+export const viewer = agent('viewer.v1', { input: Line.extend({ photoId: z.string() }) }, async (line, ctx) => {
+  const url = await ctx.read('photo', line.photoId, () => dataUrlOf(ctx.caller?.subject, line.photoId))
+  ctx.conversation.append({ role: 'user', content: line.text })
+  const messages = ctx.conversation.history<OpenAI.ChatCompletionMessageParam>()
+  messages.push({ role: 'user', content: [{ type: 'image_url', image_url: { url } }] })
+  const answer = await new OpenAI(ctx.model('main')).chat.completions.create({ model: 'small', messages })
+  ctx.conversation.append(answer.choices[0]!.message)
+  return [ctx.conversation.storedBytes, ctx.conversation.limitBytes]
+})
+
 export const notes = agent('notes.v1', { input: Line, output: Notes }, async (line, ctx) => {
   ctx.conversation.includeInterrupted<{ text: string }>(request => redact(request.text))
   const count = (await ctx.conversation.state(z.int())) ?? 0

@@ -14,7 +14,7 @@ import { contract } from '../src/index.ts'
 import { TestHost } from '../src/testing.ts'
 import { approver, bookkeeper, books, calls, cashier, chat, ClaimResult, claims, clerk, contracts } from './manual-coordination-agents.ts'
 import { DAY_MS, desk, Document, Facts, fees, listener, mover, notes, opener, payer, reader } from './manual-coordination-agents.ts'
-import { report, sender, settle, voters } from './manual-coordination-agents.ts'
+import { report, sender, settle, viewer, voters } from './manual-coordination-agents.ts'
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 })
 
@@ -169,6 +169,17 @@ test('the model of a second turn gets the first', async () => {
 
   expect(await host.runToEnd(await host.turn(chat, 'ann', { text: 'Who am I?' }))).toEqual({ text: 'Ann.' })
   expect((await host.modelRequests('main'))[1]?.messages).toMatchObject(['I am Ann.', 'Hello.', 'Who am I?'].map(content => ({ content })))
+})
+
+test('a history has a text once, and none of a picture that a read has fetched', async ({ onTestFinished }) => {
+  const own = await TestHost.start([viewer], { defaults: '0.7', models: { main: ['A cup.', 'A pot.'] } })
+  onTestFinished(() => own.stop())
+  await own.runToEnd(await own.turn(viewer, 'ann', { text: 'x'.repeat(100_000), photoId: 'p1' }))
+
+  const [stored, limit] = await own.runToEnd(await own.turn(viewer, 'ann', { text: 'And this?', photoId: 'p2' }))
+
+  expect([Math.floor(stored! / 1000), limit]).toEqual([100, 8 * 1024 * 1024])
+  expect(JSON.stringify((await own.modelRequests('main'))[1]).length).toBeGreaterThan(7_100_000)
 })
 
 test('a failed turn leaves its acts but not its state, and a turn trims the history', async () => {

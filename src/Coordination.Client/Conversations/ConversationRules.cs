@@ -31,6 +31,9 @@ internal static class ConversationRules
 
     public const int MaxInputBytes = 1024 * 1024;
     public const int MaxHistoryBytes = 8 * 1024 * 1024;
+
+    /// <summary>What the database takes, so that the turn which fills a history keeps its answer.</summary>
+    public const int MaxStoredHistoryBytes = 4 * MaxHistoryBytes;
     public const int MaxStateBytes = 32 * 1024;
     public const int MaxOpenTurns = 100;
     public const int MaxPage = 1_000;
@@ -61,18 +64,6 @@ internal static class ConversationRules
                 nameof(input)
             );
         }
-    }
-
-    /// <summary>Returns why the changes cannot be stored; null if they can.</summary>
-    public static string? ProblemWith(TurnStart start, TurnChanges changes)
-    {
-        var history = BytesOf(changes.Added) + (changes.Replaces ? 0 : start.Parts.Sum(BytesOf));
-        var state = BytesOf(changes.State);
-        return history > MaxHistoryBytes
-                ? $"The conversation's history would have {history:N0} bytes, and {MaxHistoryBytes:N0} (8 MB) are allowed. Remove or summarize old messages."
-            : state > MaxStateBytes
-                ? $"The conversation's state would have {state:N0} bytes, and {MaxStateBytes:N0} (32 KB) are allowed. Store large values elsewhere."
-            : null;
     }
 
     /// <summary>Returns the refusal that a result stands for, or null if the conversation has the message.</summary>

@@ -15,23 +15,24 @@ internal sealed class ConversationRequests : IRequestHandler
         }
 
         var conversation = execution.Context.Conversation;
-        var seen = Seen(conversation.History);
-        start["conversation"] = JsonSerializer.SerializeToNode(
-            new
-            {
-                key = conversation.Key,
-                turn = conversation.Turn,
-                history = seen.Select(one => one.Item),
-                interrupted = from one in seen.Index()
-                let message = conversation.History[one.Item.Position]
-                where InterruptedMessages.IsWithheld(message)
+        var seen = conversation.History.Where(HistoryItems.IsSeen).ToList();
+        start["conversation"] = new JsonObject
+        {
+            ["key"] = conversation.Key,
+            ["turn"] = conversation.Turn,
+            ["storedBytes"] = conversation.StoredBytes,
+            ["limitBytes"] = conversation.LimitBytes,
+            ["history"] = new JsonArray([.. seen.Select(HistoryItems.ItemOf)]),
+            ["interrupted"] = JsonSerializer.SerializeToNode(
+                from one in seen.Index()
+                where InterruptedMessages.IsWithheld(one.Item)
                 select new
                 {
                     index = one.Index,
-                    input = JsonElement.Parse($"{message.AdditionalProperties![ConversationRules.InterruptedInput]}"),
-                },
-            }
-        );
+                    input = JsonElement.Parse($"{one.Item.AdditionalProperties![ConversationRules.InterruptedInput]}"),
+                }
+            ),
+        };
     }
 
     public bool TryMake(RemoteRequest request)
@@ -65,9 +66,9 @@ internal sealed class ConversationRequests : IRequestHandler
     /// <summary>Keeps so many of the items that the program sees, or all of them, and appends the new ones.</summary>
     private static void Change(IList<ChatMessage> history, int? keep, IReadOnlyList<JsonElement> items)
     {
-        if (keep is { } count && Seen(history) is var seen && count < seen.Count)
+        if (keep is { } count && SeenPositions(history) is var seen && count < seen.Count)
         {
-            var length = count <= 0 ? 0 : seen[count].Position;
+            var length = count <= 0 ? 0 : seen[count];
             while (history.Count > length)
             {
                 history.RemoveAt(history.Count - 1);
@@ -80,6 +81,6 @@ internal sealed class ConversationRequests : IRequestHandler
         }
     }
 
-    private static List<(int Position, JsonElement? Item)> Seen(IList<ChatMessage> history) =>
-        [.. history.Select((message, position) => (position, Item: HistoryItems.ItemOf(message))).Where(one => one.Item is not null)];
+    private static List<int> SeenPositions(IList<ChatMessage> history) =>
+        [.. from one in history.Index() where HistoryItems.IsSeen(one.Item) select one.Index];
 }

@@ -1,16 +1,15 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Gateway;
 
 /// <summary>
-/// Converts between the items of a program's history, which are its framework's own JSON, and stored messages. An item travels inside a message with its role and
-/// its text, so that the monitor, the limits and erasure treat it like any other. Pure.
+/// Converts between the items of a program's history, which are its framework's own JSON, and stored messages. An item travels inside a message
+/// (<see cref="ItemMessages"/>), so that the limits, erasure and a .NET agent treat it like any other. Pure.
 /// </summary>
 internal static class HistoryItems
 {
-    private const string Property = "coordination:item";
-
     public static ChatMessage MessageOf(JsonElement item)
     {
         // LangChain's messages have a type instead of a role.
@@ -20,9 +19,7 @@ internal static class HistoryItems
             "system" or "developer" => ChatRole.System,
             _ => ChatRole.Assistant,
         };
-        var content = item.At("content");
-        var text = content.AsString() ?? string.Concat(content.AsItems().Select(part => part.At("text").AsString()));
-        return new(role, [new TextContent(text)]) { AdditionalProperties = new() { [Property] = item.GetRawText() } };
+        return ItemMessages.Of(role, item);
     }
 
     /// <summary>Returns the ids of the calls whose results an item has, in the formats of the providers and the frameworks.</summary>
@@ -39,23 +36,21 @@ internal static class HistoryItems
         where id.AsString() is not null
         select id.AsString()!;
 
-    /// <summary>
-    /// Returns the message's item; null if the program does not see it. A message that the host or a .NET agent has written becomes a role with a text, which
-    /// every format takes. A tool's result may be anybody's text, so it does not become the assistant's.
-    /// </summary>
-    public static JsonElement? ItemOf(ChatMessage message)
-    {
-        if (message.AdditionalProperties?.GetValueOrDefault(Property) is string json)
-        {
-            return JsonElement.Parse(json);
-        }
+    /// <summary>Whether the program gets the message. A tool's result may be anybody's text, so it does not become the assistant's.</summary>
+    public static bool IsSeen(ChatMessage message) =>
+        ItemMessages.ItemIn(message) is not null || (message.Role != ChatRole.Tool && ContentOf(message) is not "");
 
+    /// <summary>Returns the message's item. One that the host or a .NET agent has written becomes a role with a text, which every format takes.</summary>
+    public static JsonNode? ItemOf(ChatMessage message) =>
+        ItemMessages.ItemIn(message) is { } json
+            ? JsonNode.Parse(json)
+            : new JsonObject { ["role"] = message.Role.Value, ["content"] = ContentOf(message) };
+
+    private static string ContentOf(ChatMessage message)
+    {
         var calls = message
             .Contents.OfType<FunctionCallContent>()
             .Select(call => $"[Called {call.Name} with {JsonSerializer.Serialize(call.Arguments, ChatJson.Readable)}.]");
-        var content = string.Join(' ', calls.Prepend(message.Text)).Trim();
-        return message.Role == ChatRole.Tool || content is ""
-            ? null
-            : JsonSerializer.SerializeToElement(new { role = message.Role.Value, content });
+        return string.Join(' ', calls.Prepend(message.Text)).Trim();
     }
 }

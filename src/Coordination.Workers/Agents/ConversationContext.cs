@@ -18,6 +18,7 @@ public sealed class ConversationContext
     private readonly EffectSession session;
     private readonly Lazy<TurnMessages> history;
     private readonly InPlaceEdits edits;
+    private readonly HistoryRoom room;
     private readonly StepRecords state;
     private readonly string? storedState;
 
@@ -39,6 +40,8 @@ public sealed class ConversationContext
         );
         var responses = session.Conversations.Stored;
         Notes = new ConversationNotes(start.Parts, responses);
+        room = new HistoryRoom(start, Notes, history, session);
+        session.BeforeSpending = () => room.CheckBeforeCall(hasPrompt: Prompt is not null);
         responses.History = () => history.IsValueCreated ? history.Value.Loaded.Select(mark => mark.Message) : [];
         responses.State = storedState;
         responses.ActsSince = id => storedState?.Contains(id, StringComparison.Ordinal) is true ? Notes.LatestActs().Select(ForModel) : [];
@@ -59,10 +62,21 @@ public sealed class ConversationContext
     public int Turn => start.Number;
 
     /// <summary>
-    /// The messages that the earlier turns have left, up to 8 MB as JSON. Add this turn's messages yourself; you may also edit or remove earlier ones. Add
+    /// The messages that the earlier turns have left, up to <see cref="LimitBytes"/>. Add this turn's messages yourself; you may also edit or remove earlier ones. Add
     /// and remove messages only in the agent's own code, not inside a tool or an effect. A tool call that lacks its result, or the reverse, is repaired.
     /// </summary>
     public IList<ChatMessage> History => history.Value;
+
+    /// <summary>
+    /// The size of the history that the earlier turns have left, in bytes of JSON. This turn's changes do not count, so a replay gets the same value.
+    /// </summary>
+    public long StoredBytes => room.StoredBytes;
+
+    /// <summary>
+    /// The size above which the history is full: 8 MB. A turn that adds to a full history fails before it calls a model or acts, so remove or
+    /// summarize old messages first.
+    /// </summary>
+    public long LimitBytes { get; } = ConversationRules.MaxHistoryBytes;
 
     /// <summary>The user's message, for an agent that adds it to <see cref="History"/> only at the end of the turn.</summary>
     internal string? Prompt { get; set; }
@@ -130,10 +144,8 @@ public sealed class ConversationContext
 
         var (added, replaces) = history.IsValueCreated ? Write(history.Value) : default;
         var changes = new TurnChanges(added, replaces, state.Changes!.TryGetValue(StateName, out var value) ? value.GetRawText() : null);
-        changes = Notes.AddTo(changes, changes.State ?? storedState);
-        return changes is { Added: null, State: null } ? null
-            : ConversationRules.ProblemWith(start, changes) is { } problem ? throw new PermanentFailure(problem, ReasonCode.ContractInvalid)
-            : changes;
+        changes = room.Fit(changes, changes.State ?? storedState);
+        return changes is { Added: null, State: null } ? null : changes;
     }
 
     /// <summary>Prepares a message for a call that continues a stored response, and so bypasses <see cref="History"/>.</summary>
@@ -174,6 +186,15 @@ public sealed class ConversationContext
             }
 
             var json = replaces || changed.Length > 0 ? StoredMessages.Write(changed, session.Conversations) : null;
+            if (!replaces && json is not null && room.IsExceededBy(json) && start.Parts.Any(ItemMessages.RepeatsText))
+            {
+                // Rewriting what an earlier release has stored halves it.
+                (json, replaces) = (
+                    StoredMessages.Write([.. messages.Loaded.Select(mark => mark.Message), .. changed], session.Conversations),
+                    true
+                );
+            }
+
             // A part that cannot be read would fail every later turn.
             _ = StoredMessages.Read(json ?? "[]", new Conversations()).Count();
             return (json, replaces);

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -20,13 +21,12 @@ internal sealed class ConversationNotes
     private readonly IReadOnlyList<string> parts;
     private readonly StoredResponses responses;
     private readonly string stored;
-    private readonly long deltaBytes;
 
     public ConversationNotes(IReadOnlyList<string> parts, StoredResponses responses)
     {
         List<JsonElement> deltas = [.. parts.Select(StoredMessages.NotesIn).OfType<JsonElement>()];
         (this.parts, this.responses) = (parts, responses);
-        (stored, deltaBytes) = (TextDelta.Apply(deltas), deltas.Sum(delta => BytesOf(delta.GetRawText())));
+        (stored, DeltaBytes) = (TextDelta.Apply(deltas), deltas.Sum(delta => BytesOf(delta.GetRawText())));
         var notes = stored.Length == 0 ? default : JsonElement.Parse(stored, Deep);
         Session = notes.At("session") is { ValueKind: JsonValueKind.Object } session ? session : null;
         foreach (var copy in notes.At("responses").AsItems())
@@ -43,6 +43,11 @@ internal sealed class ConversationNotes
 
     /// <summary>The members of a hosted agent's session that the state has no room for.</summary>
     public JsonElement? Session { get; set; }
+
+    public long SessionBytes => Session is { } session ? JsonMarshal.GetRawUtf8Value(session).Length : 0;
+
+    /// <summary>What the notes of the earlier turns take of the history.</summary>
+    public long DeltaBytes { get; }
 
     /// <summary>Returns the acts of the turns that have not completed since the notes last changed.</summary>
     public IEnumerable<ChatMessage> LatestActs() =>
@@ -62,7 +67,7 @@ internal sealed class ConversationNotes
     {
         var copies = CopiesFor(state + Session?.GetRawText());
         var text = Write(copies);
-        if (text.Length == 0 && deltaBytes == 0)
+        if (text.Length == 0 && DeltaBytes == 0)
         {
             return changes;
         }
@@ -72,8 +77,10 @@ internal sealed class ConversationNotes
         {
             var added = text == stored ? messages : StoredMessages.WithNotes(messages, TextDelta.Between(stored, text));
             var total = parts.Sum(BytesOf) + BytesOf(added);
-            var needed = total - deltaBytes + BytesOf(text);
-            if (total <= Math.Min(ConversationRules.MaxHistoryBytes, (2 * needed) + ToleratedWaste))
+            var needed = total - DeltaBytes + BytesOf(text);
+            var rewritingMakesRoom =
+                total > ConversationRules.MaxHistoryBytes && (copies.Count > 0 || needed <= ConversationRules.MaxHistoryBytes);
+            if (!rewritingMakesRoom && total <= (2 * needed) + ToleratedWaste)
             {
                 return changes with { Added = added };
             }

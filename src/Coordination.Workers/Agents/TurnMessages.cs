@@ -40,6 +40,14 @@ internal sealed class TurnMessages : Collection<ChatMessage>
     public List<HistoryFault> InheritedFaults() =>
         HistoryRepair.FaultsOf([.. Loaded.Select(mark => new ChatMessage(mark.Message.Role, mark.Contents))]);
 
+    public ChatMessage[] Copy()
+    {
+        lock (scheduler.Gate)
+        {
+            return [.. Items];
+        }
+    }
+
     public MessageMark[] Marks() => MessageMark.Of(Copy());
 
     /// <summary>Returns a test of whether the history has changed since this call.</summary>
@@ -100,14 +108,6 @@ internal sealed class TurnMessages : Collection<ChatMessage>
     private bool Differs(MessageMark[] before) => Copy() is var now && (now.Length != before.Length || !StartsWith(now, before));
 
     private static bool IsUserText(ChatMessage message) => message.Role == ChatRole.User && !string.IsNullOrWhiteSpace(message.Text);
-
-    private ChatMessage[] Copy()
-    {
-        lock (scheduler.Gate)
-        {
-            return [.. Items];
-        }
-    }
 
     private void Change(Action change)
     {

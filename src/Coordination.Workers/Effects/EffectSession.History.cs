@@ -59,6 +59,11 @@ internal sealed partial class EffectSession : IStepCommands
         CancellationToken cancellationToken
     )
     {
+        if (request.Spends)
+        {
+            BeforeSpending?.Invoke();
+        }
+
         if (request.IsAct)
         {
             NoteTurnMessage();

@@ -14,6 +14,9 @@ internal sealed partial class EffectSession
     /// <summary>Returns the user's message as the agent has worded it so far; null if it has none. It is not set outside a turn.</summary>
     public Func<string?>? TurnMessage { get; set; }
 
+    /// <summary>Ends a turn whose history cannot take the result of a model call or an act. It is not set outside a turn.</summary>
+    public Action? BeforeSpending { get; set; }
+
     /// <summary>Null outside a turn.</summary>
     public UnansweredCalls? UnansweredCalls { get; set; }
 

@@ -127,6 +127,9 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
 
     internal bool IsAct => Kind is RequestKind.Effect or RequestKind.Command or RequestKind.ChildRun;
 
+    /// <summary>Whether it may cost money.</summary>
+    internal bool Spends => IsAct || Kind == RequestKind.Model;
+
     /// <summary>Whether its result is an event with a stored time, which may lie before the step resumed.</summary>
     internal bool IsWait => Kind is RequestKind.Sleep or RequestKind.Message or RequestKind.ChildRun or RequestKind.Question;
 }

@@ -31,6 +31,7 @@ internal static class StoredMessages
         {
             var message = json.Deserialize<ChatMessage>(ChatJson.Options)!;
             RecordedResponse.Unwrap(message.AdditionalProperties);
+            ItemMessages.RestoreText(message);
             foreach (var (content, stored) in message.Contents.Zip(json.GetProperty("contents").EnumerateArray()))
             {
                 Restore(content, stored, origins);
@@ -95,6 +96,7 @@ internal static class StoredMessages
     private static JsonNode Write(ChatMessage message, Conversations? origins)
     {
         var json = JsonSerializer.SerializeToNode(message, ChatJson.Options)!;
+        ItemMessages.OmitText(message, json);
         foreach (var (content, stored) in message.Contents.Zip(json["contents"]!.AsArray()))
         {
             if (ProviderItems.Write(content.RawRepresentation) is { } item && !IsOutdated(item["json"] as JsonObject, stored!))

@@ -56,8 +56,8 @@ public sealed class A_conversation_of_a_team(TeamInstallation installation)
         (await blueLogin.ReadAsync(Load(waiting))).ShouldBeEmpty();
         (await agentLogin.ReadAsync($"{Load(first)} UNION ALL {Load(queued)}")).ShouldBeEmpty();
         await blueLogin.ReadAsync(Propose("'[]'"));
-        (await Should.ThrowAsync<PostgresException>(() => agentLogin.ReadAsync(Propose("repeat('x', 8388609)")))).Message.ShouldContain(
-            "8 MB"
+        (await Should.ThrowAsync<PostgresException>(() => agentLogin.ReadAsync(Propose("repeat('x', 33554433)")))).Message.ShouldContain(
+            "32 MB"
         );
         await installation.Shop.SendAsync(waiting, "go", "", null, Token);
         (await installation.Shop.WaitAsync(queued, TeamInstallation.MaxWait, Token)).Value.ShouldBe("1:secret");

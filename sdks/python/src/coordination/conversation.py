@@ -4,11 +4,13 @@ from collections.abc import Callable, Iterable
 from copy import deepcopy
 from typing import Any, TypeVar
 
-from ._json import Json, JsonObject, adapter
+from ._json import Json, JsonObject, adapter, encode
 from ._recorded import dump_for_reader, load_recorded
 from ._scope import current_scope
 
 T = TypeVar("T")
+
+_LIMIT_OF_OLDER_GATEWAYS = 8 * 1024 * 1024
 
 
 class Conversation:
@@ -17,6 +19,10 @@ class Conversation:
     def __init__(self, start: JsonObject) -> None:
         self.key: str = start["key"]
         self.turn: int = start["turn"]
+        self.stored_bytes: int = start["storedBytes"] if "storedBytes" in start else _size_of(start["history"])
+        """The size of the history that the earlier turns have left. This turn's changes do not count."""
+        self.limit_bytes: int = start.get("limitBytes", _LIMIT_OF_OLDER_GATEWAYS)
+        """The size above which the history is full. A turn that adds to it then fails before it calls a model."""
         self._items: list[Json] = list(start["history"])
         self._interrupted: dict[int, Json] = {one["index"]: one["input"] for one in start["interrupted"]}
 
@@ -65,6 +71,11 @@ class Conversation:
         current_scope().notify("history", keep=keep if keep < len(self._items) else None, items=items)
         self._items[keep:] = items
         self._interrupted = {index: value for index, value in self._interrupted.items() if index < keep}
+
+
+def _size_of(items: list[Json]) -> int:
+    """An older gateway reports no size, and stores each text twice."""
+    return sum(2 * len(encode(item)) for item in items)
 
 
 def _json_of(item: object) -> Json:
