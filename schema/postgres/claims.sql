@@ -26,6 +26,7 @@ CREATE TABLE coordination.step_claim (
     turn_rank integer NOT NULL DEFAULT 2,
     fairness_key text NOT NULL DEFAULT ''::text,
     abandoned boolean NOT NULL DEFAULT false,
+    worked_ms bigint NOT NULL DEFAULT 0,
     CONSTRAINT pk_step_claim PRIMARY KEY (id)
 );
 CREATE INDEX ix_step_claim_cancelled ON coordination.step_claim USING btree (owner) WHERE state::text = 'open'::text AND cancel_requested;

@@ -25,7 +25,8 @@ CREATE TABLE "step_claim" (
     "held_places" TEXT NULL,
     turn_rank INTEGER NOT NULL DEFAULT 2,
     fairness_key TEXT NOT NULL DEFAULT '',
-    abandoned INTEGER NOT NULL DEFAULT 0
+    abandoned INTEGER NOT NULL DEFAULT 0,
+    worked_ms INTEGER NOT NULL DEFAULT 0
 );
 CREATE INDEX "ix_step_claim_cancelled" ON "step_claim" ("owner") WHERE state = 'open' AND cancel_requested;
 CREATE INDEX "ix_step_claim_done" ON "step_claim" ("expires_at") WHERE state = 'done';

@@ -8,6 +8,9 @@ internal static class Bounds
     public const int Contracts = 100;
     public const int Members = 100;
 
+    /// <summary>More than fit into a message, so that only the host's limit on their size applies.</summary>
+    public const int Answers = 100_000;
+
     public const int PlanNameLength = 100;
     public const int PartyLength = 200;
     public const int ScopeLength = 200;
@@ -38,6 +41,9 @@ internal static class Bounds
 
     /// <summary>30 days.</summary>
     public const long DeadlineMs = 2_592_000_000;
+
+    /// <summary>365 days. A host's own limit is usually lower.</summary>
+    public const long RunDeadlineMs = 31_536_000_000;
 
     /// <summary>The last millisecond of the year 9999.</summary>
     public const long StartAtUnixMs = 253_402_300_799_999;

@@ -350,6 +350,8 @@ public static class SampleMessages
                 FencingToken = 4_711,
                 LockTemplates = ["amount/{/amountCents}"],
                 HoldLeftMs = 3_600_000,
+                RenewsTimeout = false,
+                WorkLeftMs = 86_400_000,
                 Continuation = new StepContinuation { OriginalRunId = OtherRun, AfterAttempt = 1 },
                 Records = records,
                 Priority = "high",
@@ -434,6 +436,7 @@ public static class SampleMessages
             failed with
             {
                 RetryAfterMs = 60_000,
+                ProgressAttempt = 2,
                 Contract = "refund.v1",
                 WorkedMs = 1_200,
                 Class = FailureClass.Permanent,
@@ -459,6 +462,7 @@ public static class SampleMessages
                 DeadlineMs = 86_400_000,
                 ResumeAfterMs = 3_600_000,
                 PausesLimits = false,
+                AnswerIsProgress = true,
                 Subject = Json("""{"order":"A-17","cents":12500}"""),
                 Assignee = "support",
                 DefaultAnswer = Json("false"),

@@ -44,6 +44,20 @@ test('time skips, and the test answers, sends and mocks, also under fake timers'
   expect(refund).toHaveBeenCalledOnce()
 })
 
+test('a step takes more than a hundred approvals', async () => {
+  const coder = agent('coder.v1', { input: Ticket, output: z.int() }, async (ticket, ctx) => {
+    let approved = 0
+    while (approved < ticket.order && (await ctx.ask(`patch-${approved}`, 'Apply it?', z.boolean()))) approved++
+    return approved
+  })
+  await using host = await TestHost.start([coder])
+
+  const run = await host.submit(coder, { order: 102 })
+  for (let number = 0; number < 102; number++) await host.answer(run, `patch-${number}`, true)
+
+  expect(await host.runToEnd(run)).toBe(102)
+})
+
 test('a run that does not complete says why', async () => {
   await using host = await TestHost.start([support])
   const refused = await host.submit(support, { order: 1 })

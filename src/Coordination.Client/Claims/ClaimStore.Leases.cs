@@ -119,7 +119,7 @@ internal sealed partial class ClaimStore
               expires_at = {sql.NowPlus("@ttl")}, claimed_at = {sql.Now}
             WHERE id IN (SELECT id FROM available)
             RETURNING id, epoch, message, envelope, crashes, cancel_requested, claimed_at, wakes, held_places,
-              (SELECT due_at FROM available WHERE available.id = step_claim.id)
+              (SELECT due_at FROM available WHERE available.id = step_claim.id), worked_ms
             """;
 
     private Statement TakeOldest(IClaimTaker agent, int limit, Waiting which)
@@ -196,6 +196,7 @@ internal sealed partial class ClaimStore
             Wakes = row.GetInt32(7),
             PausedScopes = row.IsDBNull(8) ? "" : row.GetString(8),
             DueAt = row.IsDBNull(9) ? null : sql.ReadTime(row, 9),
+            Worked = TimeSpan.FromMilliseconds(row.GetInt64(10)),
             AskedAt = askedAt,
         };
 }

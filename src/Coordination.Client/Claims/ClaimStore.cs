@@ -151,7 +151,9 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
     /// <param name="claim">The claim.</param>
     /// <param name="key">What wakes it besides <see cref="WakeKey.Step"/>.</param>
     /// <param name="pause">How long until any worker may resume the attempt without a wake-up.</param>
-    public void Suspend(IUnitOfWork work, StepClaim claim, WakeKey? key, TimeSpan pause)
+    /// <param name="worked">How long this owner has worked.</param>
+    /// <param name="hasProgressed">Whether it has reached the wait with new results, which shows that the attempt is not stuck at a crash.</param>
+    public void Suspend(IUnitOfWork work, StepClaim claim, WakeKey? key, TimeSpan pause, TimeSpan worked, bool hasProgressed)
     {
         // This worker was compatible. If the needs stayed, every compatible worker would resume the step at its next poll.
         const string NoNeeds = "needs_contract = NULL, needs_definition = NULL";
@@ -174,8 +176,9 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
         work.Execute(
             Guarded(
                 claim,
-                $"owner = NULL, {by.Set}, expires_at = CASE WHEN cancel_requested OR wakes <> @wakes THEN {sql.Now} {by.Due} END",
-                [("wakes", claim.Wakes, ColumnKind.Int32), .. by.Values]
+                $"owner = NULL, {by.Set}, worked_ms = worked_ms + @worked, {(hasProgressed ? "crashes = 0, " : "")}"
+                    + $"expires_at = CASE WHEN cancel_requested OR wakes <> @wakes THEN {sql.Now} {by.Due} END",
+                [("wakes", claim.Wakes, ColumnKind.Int32), ("worked", (long)worked.TotalMilliseconds, ColumnKind.Int64), .. by.Values]
             )
         );
     }

@@ -18,6 +18,9 @@ internal sealed record StepClaim
     /// <summary>How many workers were lost while they held the claim.</summary>
     public int Crashes { get; init; }
 
+    /// <summary>How long the attempt has worked up to its last suspension.</summary>
+    public TimeSpan Worked { get; init; }
+
     /// <summary>The attempt may have crashed its owners, so no other suspect runs beside it.</summary>
     public bool Alone { get; init; }
 

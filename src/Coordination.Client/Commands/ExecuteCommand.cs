@@ -26,6 +26,12 @@ internal sealed record ExecuteCommand : StepCommand
     /// <inheritdoc cref="ExecuteStep.HoldLeftMs"/>
     public long? HoldLeftMs { get; init; }
 
+    /// <inheritdoc cref="ExecuteStep.RenewsTimeout"/>
+    public bool? RenewsTimeout { get; init; }
+
+    /// <inheritdoc cref="ExecuteStep.WorkLeftMs"/>
+    public long? WorkLeftMs { get; init; }
+
     public static ExecuteCommand From(ExecuteStep message) =>
         new()
         {
@@ -50,6 +56,8 @@ internal sealed record ExecuteCommand : StepCommand
             Budgeted = message.Budgeted,
             LockTemplates = message.LockTemplates,
             HoldLeftMs = message.HoldLeftMs,
+            RenewsTimeout = message.RenewsTimeout,
+            WorkLeftMs = message.WorkLeftMs,
         };
 
     public static readonly IReadOnlyDictionary<string, JsonElement> NoAnswers = new Dictionary<string, JsonElement>(StringComparer.Ordinal);

@@ -25,6 +25,8 @@ internal sealed record StoredCommand
     public bool? Budgeted { get; init; }
     public IReadOnlyList<string>? LockTemplates { get; init; }
     public long? HoldLeftMs { get; init; }
+    public bool? RenewsTimeout { get; init; }
+    public long? WorkLeftMs { get; init; }
     public long? FencingToken { get; init; }
     public IReadOnlyDictionary<string, RecordValue>? Records { get; init; }
     public string? Priority { get; init; }
@@ -92,6 +94,8 @@ internal sealed record StoredCommand
                 Budgeted = step.Budgeted,
                 LockTemplates = step.LockTemplates,
                 HoldLeftMs = step.HoldLeftMs,
+                RenewsTimeout = step.RenewsTimeout,
+                WorkLeftMs = step.WorkLeftMs,
             },
             CompensateCommand undo => stored with
             {
@@ -157,5 +161,7 @@ internal sealed record StoredCommand
             Budgeted = Budgeted,
             LockTemplates = LockTemplates,
             HoldLeftMs = HoldLeftMs,
+            RenewsTimeout = RenewsTimeout,
+            WorkLeftMs = WorkLeftMs,
         };
 }

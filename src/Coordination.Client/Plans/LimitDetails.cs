@@ -8,6 +8,8 @@ internal static class LimitDetails
     public const string DeadlineSetting =
         "the plan's deadlineMs or Coordination:Runs:DefaultDeadline, unless its submission or parent run sets an earlier one";
 
+    public const string MaxDeadlineSetting = "Coordination:Runs:MaxDeadline, which allows up to 365 days";
+
     public const string RunHoldSetting = "RunHoldLimit, the plan's holdMs";
 
     public static string Texts => $"more than {MaxTexts} named texts, which is a fixed limit";
@@ -24,7 +26,18 @@ internal static class LimitDetails
         $"an attempt's timeout is {Duration(limit)} ({Setting("timeoutMs", "DefaultTimeout", isOfPlan)})";
 
     public static string Questions(int limit) =>
-        $"asked more than {limit} questions, which is a fixed limit for one step and includes approvals: use several steps, or a conversation for a chat";
+        $"asked more than {limit} questions, including approvals: under the defaults 0.7 (Coordination:Defaults), each answer of a person starts "
+        + "that count again, except for an inline agent or one without an SDK";
+
+    public static string QuestionsInARow(int limit) =>
+        $"asked more than {limit} questions in a row that no person answered, which is a fixed limit: use a sleep or a message to wait without a person";
+
+    public static string Holds(int limit) => $"its replay was held more than {limit} times, which is a fixed limit for one step";
+
+    public static string AnswerBytes(int limit) => $"the answers of one step may have {limit} bytes in all, which is a fixed limit";
+
+    public static string StoredBytes(int limit) =>
+        $"a run may store {limit} bytes of outputs and answers (Coordination:Runs:MaxStoredBytes)";
 
     public static string Unanswered(long? openMs) =>
         "the question was not answered in time"

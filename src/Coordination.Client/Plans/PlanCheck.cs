@@ -110,7 +110,10 @@ public static class PlanCheck
     private static void CheckDeadline(RunPlan plan, RunLimits limits, ProblemList found)
     {
         if (plan.DeadlineMs is { } deadline && (deadline < 1 || deadline > limits.MaxDeadline.TotalMilliseconds))
-            found.Add("plan.deadlineMs", $"{deadline} must be from 1 to {limits.MaxDeadline.TotalMilliseconds:0}");
+            found.Add(
+                "plan.deadlineMs",
+                $"{deadline} must be from 1 to {limits.MaxDeadline.TotalMilliseconds:0} ({LimitDetails.MaxDeadlineSetting})"
+            );
     }
 
     /// <summary>A value above the host's ceiling is valid: the host caps it.</summary>

@@ -42,6 +42,18 @@ public sealed record RunLimits
     /// <summary>Questions one step may ask before it counts as failed.</summary>
     public int MaxQuestions { get; init; } = 50;
 
+    /// <summary>Replaces <see cref="MaxAnswerBytes"/> for a step whose answers are progress. It includes the questions' ids, as a command carries them.</summary>
+    internal const int MaxAnswerBytesOfLongStep = 192 * 1024;
+
+    /// <summary>The answers after which a step without a budget asks whether it may go on.</summary>
+    internal const int AnswersPerPermission = 1_000;
+
+    /// <summary>The working time after which it asks that.</summary>
+    internal static readonly TimeSpan WorkPerPermission = TimeSpan.FromHours(24);
+
+    /// <summary>The attempts of a step if neither its plan nor the host's settings name a number.</summary>
+    internal const int StandardAttempts = 3;
+
     /// <summary>The depth below the root run to which steps may start child runs without approval.</summary>
     internal int MaxDepth { get; init; } = 3;
 
@@ -66,7 +78,7 @@ public sealed record RunLimits
     public RetryPolicy DefaultRetry { get; init; } =
         new()
         {
-            MaxAttempts = 3,
+            MaxAttempts = StandardAttempts,
             BaseDelayMs = 200,
             MaxDelayMs = 20_000,
         };

@@ -34,6 +34,9 @@ internal sealed record TreeWait(string Reason, string Text, WaitActor Actor, Dat
     /// <summary>Begins the id of the question what an effect has returned that a person has resolved without a usable result.</summary>
     public const string EffectResultPrefix = "effect-result:";
 
+    /// <summary>Begins the id of the question whether a step without a budget may go on.</summary>
+    public const string MoreWorkPrefix = "more-work:";
+
     /// <summary>Tells the library's own questions from those of an agent.</summary>
     public static TreeWait ForAnswer(string questionId, DateTimeOffset? endsAt) =>
         questionId[..(questionId.IndexOf(':', StringComparison.Ordinal) + 1)] switch
@@ -53,6 +56,7 @@ internal sealed record TreeWait(string Reason, string Text, WaitActor Actor, Dat
             ),
             RefusedCallPrefix => new(HumanInput, "an operator to allow another call after a refusal", WaitActor.Operator, endsAt),
             EffectResultPrefix => new(HumanInput, "an operator to give the result of an effect", WaitActor.Operator, endsAt),
+            MoreWorkPrefix => new(HumanInput, "an operator to let a long step go on", WaitActor.Operator, endsAt),
             _ when questionId == InputRequired.MoreRunsQuestion => new(
                 MoreRuns,
                 "an operator to allow more child runs",

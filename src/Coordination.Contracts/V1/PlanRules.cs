@@ -16,7 +16,7 @@ internal static class PlanRules
 
         if (plan.DeadlineMs is { } deadline)
         {
-            findings.Range(path + ".deadlineMs", deadline, 1, Bounds.DeadlineMs);
+            findings.Range(path + ".deadlineMs", deadline, 1, Bounds.RunDeadlineMs);
         }
 
         findings.Range(path + ".holdMs", plan.HoldMs ?? 1, 1, Bounds.HoldMs);

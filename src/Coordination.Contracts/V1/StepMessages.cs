@@ -70,6 +70,18 @@ public sealed record ExecuteStep : IStepMessage
     /// </summary>
     public long? HoldLeftMs { get; init; }
 
+    /// <summary>
+    /// Whether the step has no limit of its own on its attempts or their duration. A worker may then suspend an attempt that has made progress, so that
+    /// its timeout starts again. Since 1.7.
+    /// </summary>
+    public bool? RenewsTimeout { get; init; }
+
+    /// <summary>
+    /// The milliseconds for which this attempt may work before it asks whether the step may go on, in a question whose id begins with
+    /// <c>more-work:</c>. The host allows that by itself if a budget of the run limits the step. Absent: the step never asks. Since 1.7.
+    /// </summary>
+    public long? WorkLeftMs { get; init; }
+
     /// <summary>Set if the run continues a failed one. Since 1.7.</summary>
     public StepContinuation? Continuation { get; init; }
 }
@@ -182,7 +194,7 @@ public sealed record StepEvent
 }
 
 /// <summary>Reports that an attempt or a compensation failed.</summary>
-[Contract("step.failed", 1, 2)]
+[Contract("step.failed", 1, 3)]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StepFailed : IStepMessage
 {
@@ -218,10 +230,16 @@ public sealed record StepFailed : IStepMessage
 
     /// <summary>The worker's processing time in milliseconds, measured from its claim. Absent: not reported. Since 1.2.</summary>
     public long? WorkedMs { get; init; }
+
+    /// <summary>
+    /// The last attempt in which a call of the step succeeded. If that is this one, a timeout need not count as a failure. Absent: none has, or every failure
+    /// counts. Since 1.3.
+    /// </summary>
+    public int? ProgressAttempt { get; init; }
 }
 
 /// <summary>Reports that the agent needs an answer to continue. The step waits durably, at most until the deadline.</summary>
-[Contract("step.input-required", 1, 3)]
+[Contract("step.input-required", 1, 4)]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InputRequired : IStepMessage
 {
@@ -293,6 +311,12 @@ public sealed record InputRequired : IStepMessage
     /// Absent: an unanswered question fails its step. Since 1.3.
     /// </summary>
     public JsonElement? DefaultAnswer { get; init; }
+
+    /// <summary>
+    /// Whether a person's answer starts the count of the step's questions again. The worker must then accept up to 100,000 answers in a command, and
+    /// follow <see cref="ExecuteStep.WorkLeftMs"/>. Absent: a step may ask 50 questions in all. Since 1.4.
+    /// </summary>
+    public bool? AnswerIsProgress { get; init; }
 
     /// <summary>The worker's processing time in milliseconds, measured from its claim. Absent: not reported. Since 1.1.</summary>
     public long? WorkedMs { get; init; }

@@ -20,7 +20,7 @@ internal static class StepRules
         findings.Range("timeoutMs", message.TimeoutMs, 1, Bounds.TimeoutMs);
         if (message.Answers is { } answers)
         {
-            findings.Count("answers", answers.Count, 0, Bounds.Members);
+            findings.Count("answers", answers.Count, 0, Bounds.Answers);
             foreach (var answer in answers)
             {
                 findings.QuestionId($"answers.{answer.Key}", answer.Key);
@@ -37,6 +37,7 @@ internal static class StepRules
         PlanRules.Retry("retry", message.Retry, findings);
         findings.Count("lockTemplates", message.LockTemplates?.Count ?? 0, 0, Bounds.Locks);
         findings.Range("holdLeftMs", message.HoldLeftMs ?? 0, 0, Bounds.HoldMs);
+        findings.Range("workLeftMs", message.WorkLeftMs ?? 0, 0, Bounds.RunDeadlineMs);
         Locked(message.FencingToken, message.Records, findings);
         RunRules.Scheduling(message.Priority, message.FairnessKey, findings);
         Root(message.RootRunId, findings);
@@ -139,6 +140,7 @@ internal static class StepRules
             findings.Range("retryAfterMs", after, 1, Bounds.TimeoutMs);
         }
 
+        findings.Range("progressAttempt", message.ProgressAttempt ?? 1, 1, int.MaxValue);
         if (message.Contract is { } contract)
         {
             findings.ContractId("contract", contract);

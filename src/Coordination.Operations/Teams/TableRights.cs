@@ -11,7 +11,7 @@ namespace Coordination.Operations;
 internal static class TableRights
 {
     /// <summary>Raise this with every change of <see cref="All"/>: <c>migrate</c> renews the teams that have a lower revision.</summary>
-    public const int Revision = 7;
+    public const int Revision = 8;
 
     private const string Own = "written_by = CAST(SESSION_USER AS text)";
 
@@ -62,7 +62,7 @@ internal static class TableRights
         },
         new(
             "step_claim",
-            "SELECT, INSERT, DELETE, UPDATE (state, owner, epoch, crashes, expires_at, cancel_requested, abandoned, message, envelope, claimed_at, needs_contract, needs_definition, held, held_places)"
+            "SELECT, INSERT, DELETE, UPDATE (state, owner, epoch, crashes, expires_at, cancel_requested, abandoned, message, envelope, claimed_at, needs_contract, needs_definition, held, held_places, worked_ms)"
         )
         {
             ForAgents = true,
@@ -72,6 +72,7 @@ internal static class TableRights
             [
                 .. Times("expires_at", "created_at", "claimed_at"),
                 .. Numbers(Counter, "crashes", "wakes", "epoch"),
+                .. Numbers(Amount, "worked_ms"),
                 "turn_rank BETWEEN 0 AND 3",
                 "length(fairness_key) <= 100",
             ],

@@ -132,6 +132,9 @@ public sealed record RunContext(DateTimeOffset Now, double Jitter, RunLimits Lim
     /// <summary>The effects of the steps that this decision ends without a result.</summary>
     internal ImmutableDictionary<JournalKey, StepEffects> Journals { get; init; } = ImmutableDictionary<JournalKey, StepEffects>.Empty;
 
+    /// <summary>Whether a budget that holds or fails calls covers the run. It is loaded when a step asks whether it may go on.</summary>
+    internal bool HasEnforcedBudget { get; init; }
+
     /// <summary>The verdict on the hold whose timer fired.</summary>
     internal HoldVerdict HoldLimit { get; init; }
 

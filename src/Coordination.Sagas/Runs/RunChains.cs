@@ -156,7 +156,7 @@ internal sealed class RunChains(SqlDialect sql, LoopPolicy loops)
     }
 
     /// <summary>A chain with an enforcing budget is bounded already.</summary>
-    private async ValueTask<bool> IsEnforcedAsync(List<string> ids, RunDelivery delivery) =>
+    public async ValueTask<bool> IsEnforcedAsync(List<string> ids, RunDelivery delivery) =>
         ids.Count > 0
         && (
             await delivery.Work.QueryAsync(

@@ -151,10 +151,12 @@ internal sealed partial class RunDecider
     {
         if (run.Ending is not null)
             Stopped(id, reason, detail, incidentId);
+        else if (excusedTimeout == id)
+            Wait(id, StepStatus.RetryWait, Milliseconds(MinDelayMs(At(id))), At(id).Failures, reason, detail, incidentId);
         else if (MayRetry(At(id), failureClass))
             RetryLater(id, StepStatus.RetryWait, PolicyOf(id), reason, detail, incidentId, retryAfterMs ?? BeforeLast(id));
         else
-            Fail(id, reason, WithLimits(id, failureClass, detail), incidentId);
+            Fail(id, reason, WithLimits(id, failureClass, reason, detail), incidentId);
         Advance();
     }
 
@@ -221,8 +223,11 @@ internal sealed partial class RunDecider
         return (parts.TakeMembersFrom(input, limit), parts.Bodies);
     }
 
-    // A step's records travel in the same message.
-    private int InputLimit(string id) => context.Limits.MaxInputBytes - (plan[id].Records is { Count: > 0 } ? LockNames.MaxRecordBytes : 0);
+    // A step's records travel in the same message, and so do its answers, for which the largest input leaves only some room.
+    private int InputLimit(string id) =>
+        context.Limits.MaxInputBytes
+        - (plan[id].Records is { Count: > 0 } ? LockNames.MaxRecordBytes : 0)
+        - (At(id).Headway is null ? 0 : Math.Max(0, SentBytes(At(id).Answers) - context.Limits.MaxAnswerBytes));
 
     private string? TooLarge(string id, JsonElement input)
     {

@@ -8,6 +8,16 @@ namespace Coordination.Sagas.Runs;
 // Questions that steps ask, and their answers.
 internal sealed partial class RunDecider
 {
+    /// <summary>Each decision stores the step's content again, so the texts of further questions would make every answer cost more than the last.</summary>
+    private const int MaxKeptTexts = 50;
+
+    private static readonly JsonElement ShortAnswer = JsonElement.Parse("false");
+
+    private static readonly ImmutableSortedDictionary<string, JsonElement> NoAnswers = ImmutableSortedDictionary.Create<
+        string,
+        JsonElement
+    >(StringComparer.Ordinal);
+
     public void InputRequired(InputRequired question)
     {
         var step = IsDoubt(question.QuestionId) ? Update(question.StepId, s => s with { InDoubt = true }) : At(question.StepId);
@@ -23,11 +33,15 @@ internal sealed partial class RunDecider
             Update(step.Id, s => s with { Status = StepStatus.InputWait, Carried = null });
             Dispatch(step.Id);
         }
-        else if (carried is null && (isHold ? step.ReplayHolds ?? 0 : step.Questions) >= context.Limits.MaxQuestions)
+        else if (IsAllowedByBudget(step))
         {
-            Fail(step.Id, ReasonCode.LivelockStopped, LimitDetails.Questions(context.Limits.MaxQuestions), incidentId: null);
+            GoOnUnderBudget(step.Id);
         }
-        else if (carried is null && DefaultProblem(question) is { } problem)
+        else if (carried is null && QuestionLimit(step, question) is { } limit)
+        {
+            Fail(step.Id, ReasonCode.LivelockStopped, limit, incidentId: null);
+        }
+        else if (carried is null && (RoomProblem(step, question) ?? DefaultProblem(question)) is { } problem)
         {
             Fail(step.Id, ReasonCode.ContractInvalid, Text.Bounded(problem, 500), incidentId: null);
         }
@@ -36,8 +50,7 @@ internal sealed partial class RunDecider
             if (isHold && question is { PausesLimits: true, ResumeAfterMs: { } interval })
                 PauseLimits(step.Id, Milliseconds(interval) + ReplayPause.ForReplay);
             var open = question.DeadlineMs is { } ms ? carried?.EndsAt ?? context.Now + Milliseconds(ms) : run.DeadlineAt;
-            // Each round is an attempt with two history entries, so a worker cannot make the host spin.
-            var resumesAt = question.ResumeAfterMs is { } after ? context.Now + Milliseconds(Math.Max(after, step.Attempt * 10L)) : open;
+            var resumesAt = question.ResumeAfterMs is { } after ? context.Now + Milliseconds(Math.Max(after, MinDelayMs(step))) : open;
             Update(
                 step.Id,
                 s =>
@@ -65,7 +78,7 @@ internal sealed partial class RunDecider
         var step = At(answer.StepId);
         if (AnswerProblem(step, answer.Answer) is not { } problem)
         {
-            Accept(step, answer.Answer, ("by", answer.AnsweredBy));
+            Accept(step, answer.Answer, answer.AnsweredBy);
             return;
         }
         Refuse(ReasonCode.ContractInvalid, $"{problem} The question stays open.");
@@ -100,32 +113,50 @@ internal sealed partial class RunDecider
         var answer = step.Question!.DefaultAnswer!.Value;
         if (AnswerProblem(step, answer) is not { } problem)
         {
-            Accept(step, answer, ("default", "true"));
+            Accept(step, answer, by: null);
             return;
         }
         Fail(step.Id, ReasonCode.ContractInvalid, $"the default answer was refused: {problem}", incidentId: null);
         Advance();
     }
 
-    private string? AnswerProblem(StepState step, JsonElement answer)
-    {
-        var added = BytesAdded(step, answer);
-        return (step.Answers?.Values.Sum(a => JsonSize.Of(a)) ?? 0) + added > context.Limits.MaxAnswerBytes
-                ? $"The answer has {JsonSize.Of(answer)} bytes, and all answers to a step may have {context.Limits.MaxAnswerBytes}. Shorten it, or answer with a reference."
-            : StoredBytes + added > context.Limits.MaxStoredBytes
-                ? $"The answer of {JsonSize.Of(answer)} bytes exceeds the run's storage limit. Shorten it, or raise the host's Runs:MaxStoredBytes."
+    private string? AnswerProblem(StepState step, JsonElement answer) =>
+        SizeLimit(step, step.Question!, answer) is { } limit
+            ? $"The answer has {JsonSize.Of(answer)} bytes, and {limit}. Shorten it, or answer with a reference."
             : AnswerCheck.Mismatch(step.Question!, answer);
+
+    /// <summary>Nobody should be asked a question whose answer could not be stored.</summary>
+    private string? RoomProblem(StepState step, InputRequired question) =>
+        question.AnswerIsProgress is true && !IsHold(question.QuestionId) && SizeLimit(step, question, ShortAnswer) is { } limit
+            ? $"question '{question.QuestionId}' could not be answered, because {limit}: continue in a new run"
+            : null;
+
+    /// <summary>Returns the limit that the answer would exceed, or null.</summary>
+    private string? SizeLimit(StepState step, InputRequired question, JsonElement answer)
+    {
+        var answers = (step.Answers ?? NoAnswers).SetItem(question.QuestionId, answer);
+        var (bytes, limit) = question.AnswerIsProgress is true
+            ? (SentBytes(answers), RunLimits.MaxAnswerBytesOfLongStep)
+            : (answers.Values.Sum(one => JsonSize.Of(one)), context.Limits.MaxAnswerBytes);
+        return bytes > limit ? LimitDetails.AnswerBytes(limit)
+            : StoredBytes + BytesAdded(step, question.QuestionId, answer) > context.Limits.MaxStoredBytes
+                ? LimitDetails.StoredBytes(context.Limits.MaxStoredBytes)
+            : null;
     }
 
-    // An answer to an id that was asked again replaces the earlier one.
-    private static int BytesAdded(StepState step, JsonElement answer) =>
-        JsonSize.Of(answer)
-        - (step.Answers is { } answers && answers.TryGetValue(step.QuestionId!, out var earlier) ? JsonSize.Of(earlier) : 0);
+    /// <summary>The size of the answers and their ids in a command.</summary>
+    private static int SentBytes(IReadOnlyDictionary<string, JsonElement>? answers) =>
+        answers is null ? 0 : JsonSerializer.SerializeToUtf8Bytes(answers, ContractJson.Options).Length;
 
-    private void Accept(StepState step, JsonElement answer, (string Name, string? Value) source)
+    // An answer to an id that was asked again replaces the earlier one.
+    private static int BytesAdded(StepState step, string id, JsonElement answer) =>
+        JsonSize.Of(answer) - (step.Answers is { } answers && answers.TryGetValue(id, out var earlier) ? JsonSize.Of(earlier) : 0);
+
+    /// <summary>Stores the answer of a person or, without one, the question's default.</summary>
+    private void Accept(StepState step, JsonElement answer, string? by)
     {
         var id = step.QuestionId!;
-        var answers = step.Answers ?? ImmutableSortedDictionary.Create<string, JsonElement>(StringComparer.Ordinal);
+        var answers = step.Answers ?? NoAnswers;
         var texts = step.QuestionTexts ?? ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
         Update(
             step.Id,
@@ -133,8 +164,10 @@ internal sealed partial class RunDecider
                 s with
                 {
                     Answers = answers.SetItem(id, answer),
-                    QuestionTexts = texts.SetItem(id, step.Question!.Question),
-                    StoredBytes = s.StoredBytes + BytesAdded(step, answer),
+                    QuestionTexts =
+                        texts.Count < MaxKeptTexts || texts.ContainsKey(id) ? texts.SetItem(id, step.Question!.Question) : texts,
+                    Headway = HeadwayAfter(step, answer, isByPerson: by is not null),
+                    StoredBytes = s.StoredBytes + BytesAdded(step, id, answer),
                     Question = null,
                     // The answer resolves the effect. If the step is still in doubt, its worker reports that again.
                     InDoubt = s.InDoubt && !IsDoubt(id),
@@ -144,9 +177,15 @@ internal sealed partial class RunDecider
             HistoryEvents.QuestionAnswered,
             step.Id,
             step.Attempt,
-            [("question", id), source, ("approved", answer.ValueKind == JsonValueKind.True ? "true" : null)]
+            [
+                ("question", id),
+                by is null ? ("default", "true") : ("by", by),
+                ("approved", answer.ValueKind == JsonValueKind.True ? "true" : null),
+            ]
         );
-        if (step.Status == StepStatus.InputWait)
+        if (step.Status == StepStatus.InputWait && StepHeadway.AsksForMoreWork(step.Question) && answer.ValueKind != JsonValueKind.True)
+            Fail(step.Id, ReasonCode.LivelockStopped, "an operator has not allowed the step to go on", incidentId: null);
+        else if (step.Status == StepStatus.InputWait)
             Dispatch(step.Id);
         Advance();
     }

@@ -14,9 +14,11 @@ internal sealed partial class RunDecider
     }
 
     /// <summary>Adds the limits that made a retryable failure final to its detail.</summary>
-    private string? WithLimits(string id, string failureClass, string? detail)
+    private string? WithLimits(string id, string failureClass, string reason, string? detail)
     {
-        if (failureClass == FailureClass.Timeout)
+        // A worker refuses a call that would outlast the attempt, and reports that as a transient failure.
+        var hasRefusedCall = (failureClass, reason) is (FailureClass.Transient, ReasonCode.DeadlineExceeded) && !At(id).InDoubt;
+        if (failureClass == FailureClass.Timeout || hasRefusedCall)
         {
             // The run's deadline shortens the timeout of its last attempts.
             var limit =

@@ -393,6 +393,10 @@ public sealed partial class RunDriver
             {
                 Contracts = await store.ContractsOfAsync(work, step.AgentType, token),
             },
+            InputRequired question when StepHeadway.AsksForMoreWork(question) => known with
+            {
+                HasEnforcedBudget = await store.Chains.IsEnforcedAsync([.. BudgetRules.Split(saga.Budgets)], delivery),
+            },
             RecordReversal => known with { ContinuedAs = await ContinuationTable.OwnerAsync(work, run.RunId, token) },
             UndoRun => known with
             {

@@ -21,6 +21,7 @@ internal sealed partial class RunMail
             var execute = Execute(run, step, external.Contains(run[step.StepId].AgentType)) with
             {
                 Budgeted = saga.Budgets is null ? null : true,
+                WorkLeftMs = StepHeadway.WorkLeftMs(run[step.StepId]),
                 FencingToken = run.IsLocked(step.StepId) ? fencingToken : null,
                 Records = run[step.StepId].Records,
                 Priority = saga.Priority,
@@ -53,7 +54,7 @@ internal sealed partial class RunMail
     private static TimeSpan TimeOf(RunAction command) =>
         command is RunAction.Dispatch step ? step.Timeout : ((RunAction.Compensate)command).Timeout;
 
-    private static ExecuteStep Execute(RunState run, RunAction.Dispatch step, bool isExternal)
+    private ExecuteStep Execute(RunState run, RunAction.Dispatch step, bool isExternal)
     {
         var planned = run.Plan.Steps.First(s => s.Id == step.StepId);
         return new()
@@ -74,6 +75,7 @@ internal sealed partial class RunMail
             Answers = step.Answers,
             Decision = step.Decision,
             Retry = planned.Retry,
+            RenewsTimeout = StepHeadway.HasOwnLimit(planned, limits) ? null : true,
             LockTemplates = LockTemplatesOf(planned),
             HoldLeftMs = HoldLeftOf(run, run[step.StepId]),
         };

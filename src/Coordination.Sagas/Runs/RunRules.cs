@@ -102,7 +102,7 @@ public static class RunRules
             case StepFailed failed when decider.IsCurrent(failed, StepStatus.Dispatched):
                 decider.Worked(failed.StepId, failed.WorkedMs);
                 if (!decider.IsForAnother(failed))
-                    decider.StepFailed(failed.StepId, failed.Class, failed.Reason, failed.Detail, failed.IncidentId, failed.RetryAfterMs);
+                    decider.AttemptFailed(failed);
                 break;
             case StepFailed failed when decider.IsCurrent(failed, StepStatus.Compensating):
                 decider.Worked(failed.StepId, failed.WorkedMs);

@@ -323,6 +323,10 @@ public sealed record StepState
     [JsonInclude]
     internal int? ReplayHolds { get; init; }
 
+    /// <summary>Null until a worker has reported that the step's progress counts.</summary>
+    [JsonInclude]
+    internal StepHeadway? Headway { get; init; }
+
     /// <summary>The pause that holds of this step, or of steps in its child runs, have caused.</summary>
     [JsonInclude]
     internal ReplayPause? ReplayPause { get; init; }

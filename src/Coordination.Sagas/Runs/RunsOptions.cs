@@ -24,7 +24,7 @@ public sealed class RunsOptions
     public TimeSpan DefaultTimeout { get; set; } = TimeSpan.FromMinutes(15);
 
     /// <summary>Attempts of a step without a retry policy, 1 to 20.</summary>
-    public int DefaultMaxAttempts { get; set; } = 3;
+    public int DefaultMaxAttempts { get; set; } = RunLimits.StandardAttempts;
 
     /// <summary>The first backoff delay of a step without a retry policy, 0 to 1 h.</summary>
     public TimeSpan DefaultBaseDelay { get; set; } = TimeSpan.FromMilliseconds(200);

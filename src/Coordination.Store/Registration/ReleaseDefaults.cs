@@ -83,6 +83,7 @@ internal sealed record ReleaseDefaults(string Release)
             RepeatsOnlyDeclaredFailures = true,
             FinishesEffectsInFlight = true,
             OutlastsOutages = true,
+            CreditsProgress = true,
             WaitsOutAccountFaults = true,
             MatchesUndosByMajor = true,
             KeepsScalarsOfResponses = true,
@@ -184,6 +185,12 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether an effect that is safe to repeat is retried for as long as its limits allow while its target is down. Otherwise its calls are counted.</summary>
     public bool OutlastsOutages { get; private init; }
+
+    /// <summary>
+    /// Whether a step's successful calls and a person's answers keep it from its limits of attempts, crashes and questions. Without a budget, it then asks
+    /// from time to time whether it may go on.
+    /// </summary>
+    public bool CreditsProgress { get; private init; }
 
     /// <summary>Whether a model call falls back or waits if its provider refuses the key, or the quota is exhausted. Otherwise it fails.</summary>
     public bool WaitsOutAccountFaults { get; private init; }

@@ -25,6 +25,13 @@ internal sealed class BudgetGate(
     public Task<BudgetLeft> LeftAsync(CancellationToken cancellationToken) =>
         database.RetryAsync(() => charges.LeftAsync(claim, cancellationToken));
 
+    /// <summary>Whether no budget of an agent type or a team limits the step.</summary>
+    public async Task<bool> LacksPeriodicBudgetAsync(CancellationToken cancellationToken)
+    {
+        await RefreshAsync(force: false, cancellationToken);
+        return !known.Covers(claim.Command.AgentType);
+    }
+
     public async ValueTask<GateVerdict> AdmitAsync(PlannedCall call, CancellationToken cancellationToken)
     {
         if (call.Model is null && call.Intent.Tool.MostCostUsd is null)

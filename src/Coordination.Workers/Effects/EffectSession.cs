@@ -121,6 +121,12 @@ internal sealed partial class EffectSession
     /// <inheritdoc cref="EffectCalls.Finished"/>
     public Task EffectsFinished => calls.Finished;
 
+    /// <inheritdoc cref="EffectLedger.HasProgressed"/>
+    public bool HasProgressed => ledger.HasProgressed;
+
+    /// <inheritdoc cref="EffectLedger.ProgressAttempt"/>
+    public int? ProgressAttempt => ledger.ProgressAttempt;
+
     /// <inheritdoc cref="EffectLedger.HasDoubt"/>
     public bool HasDoubt => ledger.HasDoubt;
 

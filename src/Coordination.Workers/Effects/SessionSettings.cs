@@ -60,6 +60,12 @@ internal sealed record SessionSettings
     /// <summary>When half of the step's timeout has passed, by the database clock; null in a test.</summary>
     public DateTimeOffset? HalfOfTimeout { get; init; }
 
+    /// <summary>When this execution uses up the step's working time; null if nothing limits that, or if it was used up before.</summary>
+    public DateTimeOffset? WorkEndsAt { get; init; }
+
+    /// <summary>Returns whether the step must ask if it may go on; null if it need not.</summary>
+    public Func<CancellationToken, Task<bool>>? NeedsPermissionAsync { get; init; }
+
     /// <summary>Chooses the step's replay policy, once its journal has been read.</summary>
     public Func<EffectSession, ReplayPolicy> Policy { get; init; } = session => new ReplayPolicy(session);
 

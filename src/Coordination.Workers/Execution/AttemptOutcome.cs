@@ -9,7 +9,11 @@ internal abstract record AttemptOutcome
     internal sealed record Reply(StepReply Answer) : AttemptOutcome;
 
     /// <summary>The claim stays open without an owner until the wait ends.</summary>
-    internal sealed record Suspend(Wait Wait) : AttemptOutcome;
+    internal sealed record Suspend(Wait Wait) : AttemptOutcome
+    {
+        /// <summary>Whether the execution has new results, so that the claim's earlier crashes no longer count.</summary>
+        public bool HasProgressed { get; init; }
+    }
 
     /// <summary>The worker shuts down, and any other worker may resume the attempt at once.</summary>
     internal sealed record Release : AttemptOutcome;

@@ -29,7 +29,7 @@ internal sealed partial class AttemptRunner
         outcome switch
         {
             AttemptOutcome.Reply reply => ReplyAsync(attempt, reply.Answer),
-            AttemptOutcome.Suspend suspend => SuspendAsync(attempt, suspend.Wait, progress),
+            AttemptOutcome.Suspend suspend => SuspendAsync(attempt, suspend, progress),
             AttemptOutcome.Release => ReleaseAsync(attempt),
             _ => Task.FromResult(Fenced(attempt)),
         };
@@ -109,11 +109,11 @@ internal sealed partial class AttemptRunner
     }
 
     /// <summary>Releases the claim until the wait ends, and tells the run what the step waits for.</summary>
-    private async Task<string> SuspendAsync(Attempt attempt, Wait wait, ProgressReports progress)
+    private async Task<string> SuspendAsync(Attempt attempt, AttemptOutcome.Suspend suspend, ProgressReports progress)
     {
         var (claim, step, worked) = (attempt.Claim, attempt.Claim.Command, time.GetElapsedTime(attempt.Claim.AskedAt));
         var now = claim.ClaimedAt + worked;
-        wait = attempt.HasLateCall ? wait with { IsWatched = false } : wait;
+        var wait = attempt.HasLateCall ? suspend.Wait with { IsWatched = false } : suspend.Wait;
         var latest = options.TrustsWakeUps && wait.IsAwaited ? wait.EndsAt ?? now.AddYears(1) : wait.Latest(now, claim.Envelope.Deadline);
         // The agent may have gone on for long after the stop refused its call.
         var pause = wait is Wait.Paused paused && !stops.IsInForce(paused.Stop.Id) ? TimeSpan.Zero : latest - now;
@@ -121,7 +121,7 @@ internal sealed partial class AttemptRunner
         try
         {
             await using var work = units.Create();
-            claims.Suspend(work, claim, wait.Key, pause);
+            claims.Suspend(work, claim, wait.Key, pause, worked, suspend.HasProgressed);
             Send(work, attempt, report);
             await work.CommitAsync(CancellationToken.None);
         }

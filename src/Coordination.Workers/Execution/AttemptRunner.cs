@@ -260,7 +260,8 @@ internal sealed partial class AttemptRunner(
         _ = StopIfSuspensionIsIgnoredAsync(attempt, session);
         if (await EndsInTimeAsync(kept is null ? execution : Task.WhenAny(execution, session.KeptBy), attempt, session))
         {
-            return (await (kept is null ? execution : CheckedAsync(kept, attempt, session, execution)), Task.CompletedTask);
+            var ended = await (kept is null ? execution : CheckedAsync(kept, attempt, session, execution));
+            return (MoreWork.WithProgress(ended, session), Task.CompletedTask);
         }
 
         logger.AgentIgnoresToken(agent.Type, claim.Command.StepId, claim.Command.RunId, attempt.Cause);
@@ -272,7 +273,7 @@ internal sealed partial class AttemptRunner(
                 ?? Stopped(FailureClassifier.Classify(signal, agent.Options)),
             _ => new AttemptOutcome.Release(),
         };
-        return (outcome, execution);
+        return (MoreWork.WithProgress(outcome, session), execution);
 
         AttemptOutcome Stopped(Verdict verdict) => Failed(AttemptFailures.Doubtful(verdict, session));
 

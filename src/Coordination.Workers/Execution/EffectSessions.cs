@@ -56,6 +56,7 @@ internal sealed class EffectSessions(
         );
         database = records;
         var budget = new BudgetGate(claim, known, charges, records, time, jitter);
+        var workLeft = MoreWork.Left(claim);
         return new EffectSession(
             new SessionSettings
             {
@@ -81,6 +82,8 @@ internal sealed class EffectSessions(
                 HasSlot = true,
                 WaitInPlace = () => StepExecutor.WaitInPlace(attempt.Agent),
                 HalfOfTimeout = claim.ClaimedAt + TimeSpan.FromMilliseconds(claim.Command.TimeoutMs / 2),
+                WorkEndsAt = workLeft > TimeSpan.Zero ? claim.ClaimedAt + workLeft : null,
+                NeedsPermissionAsync = workLeft <= TimeSpan.Zero ? budget.LacksPeriodicBudgetAsync : null,
                 Policy = ReplayPolicies.For(attempt.Agent.Options.ChosenStrictReplay),
                 KeepModelAnswers = attempt.Agent.Options.KeepModelAnswers,
                 ResponseFormatWithTools = attempt.Agent.Options.ResponseFormatWithTools,

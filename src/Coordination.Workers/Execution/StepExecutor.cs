@@ -107,6 +107,7 @@ internal sealed class StepExecutor(
                     return new AttemptOutcome.Suspend(new Wait.CompatibleWorker(null, successor));
                 }
 
+                await MoreWork.RequirePermissionAsync(effects, stop);
                 context.TurnStart = loadTurn is null ? null : await loadTurn(stop);
                 context.UseHistory(effects);
                 if (context.TurnStart is { } turn && effects.Defaults.TracesConversations)

@@ -54,6 +54,8 @@ internal sealed class RunScript
     /// <summary>The run that has called this one has asked it to undo itself.</summary>
     public bool IsCompensatedWithParent { get; set; }
 
+    public bool HasEnforcedBudget { get; set; }
+
     /// <summary>What the steps' journals say.</summary>
     public Dictionary<JournalKey, StepEffects> Journals { get; } = [];
 
@@ -63,6 +65,7 @@ internal sealed class RunScript
         new(Now, Jitter, limits)
         {
             Poll = Poll,
+            HasEnforcedBudget = HasEnforcedBudget,
             Journals = Journals.ToImmutableDictionary(),
             IsCompensatedWithParent = IsCompensatedWithParent,
         };

@@ -38,6 +38,7 @@ internal sealed class EffectCalls(
             Decisions,
             oncePer,
             allowances,
+            new RenewalGate(settings, journal, ledger),
             new DeadlineGate(settings, journal, failures),
             new SlotGate(settings, journal, failures),
             new RetryBudgetGate(settings, failures),

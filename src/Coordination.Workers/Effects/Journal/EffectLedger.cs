@@ -25,6 +25,15 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
 
     public RecordedNotes Notes { get; } = new(journal);
 
+    /// <summary>Whether a call has succeeded since this execution began.</summary>
+    public bool HasProgressed { get; private set; }
+
+    /// <summary>The last attempt in which a call has succeeded; null if the loaded records show none.</summary>
+    public int? ProgressAttempt =>
+        HasProgressed
+            ? settings.Command.Attempt
+            : Resumed.LastOrDefault(record => record.Status == EnumNames.Of(EffectStatus.Succeeded))?.Attempt;
+
     /// <summary>Whether any side effect of this step has an unknown outcome.</summary>
     public bool HasDoubt
     {
@@ -222,6 +231,7 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
 
         if (state.Status == EffectStatus.Succeeded)
         {
+            HasProgressed = true;
             failures.Succeeded(state);
         }
     }
