@@ -374,7 +374,7 @@ export class Context {
     })
   }
 
-  /** Saves a checkpoint of up to 64 KB. It must have everything that the code after it needs of the earlier calls. */
+  /** Saves a checkpoint of up to 8 MB. It must have everything that the code after it needs of the earlier calls. */
   keep(name: string, value: unknown): Promise<void> {
     return this.#awaited('keep', async scope => {
       await scope.request('keep', { name, value: record(value) ?? null })

@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { createOpenAI } from '@ai-sdk/openai'
+import Anthropic from '@anthropic-ai/sdk'
 import { generateText, isStepCount, tool, type ToolSet } from 'ai'
 import OpenAI, { BadRequestError } from 'openai'
 import { zodResponseFormat } from 'openai/helpers/zod'
@@ -72,6 +73,59 @@ async function talk(letter: string, ctx: Context) {
 async function offer(ctx: Context, tools: ToolSet) {
   await generateText({ model: createOpenAI(ctx.model('openai')).chat('gpt-4o'), tools, prompt: 'Go on.', stopWhen: isStepCount(10) })
 }
+
+const schemas = ['find', 'charge'].map(name => ({ type: 'function' as const, function: { name } }))
+const toolsOf = (ctx: Context): Record<string, (args: any) => Promise<unknown>> => ({
+  find: ctx.tool('find', 'pure', find),
+  charge: ctx.tool('charge', 'keyed', charge, { scope: ['order'], approval: true }),
+})
+
+async function work(task: string, ctx: Context) {
+  const model = new OpenAI(ctx.model('openai'))
+  const tools = toolsOf(ctx)
+  let messages = (await ctx.kept('messages', [{ role: 'user', content: task }])) as OpenAI.ChatCompletionMessageParam[]
+  while (true) {
+    const answer = await model.chat.completions.create({ model: 'gpt-4o', messages, tools: schemas })
+    const { message } = answer.choices[0]!
+    if (!message.tool_calls?.length) return message.content
+    messages.push(message)
+    for (const call of message.tool_calls.filter(one => one.type === 'function')) {
+      const result = await tools[call.function.name]!(JSON.parse(call.function.arguments))
+      messages.push({ role: 'tool', tool_call_id: call.id, content: String(result) })
+    }
+    if (messages.length > 130) {
+      messages.push({ role: 'user', content: 'Summarize your work.' })
+      const summary = await model.chat.completions.create({ model: 'gpt-4o', messages })
+      messages = [{ role: 'user', content: `${task}\n\nYour work so far: ${summary.choices[0]!.message.content}` }]
+      await ctx.keep('messages', messages)
+    }
+  }
+}
+
+const worker = agent('worker.v1', { input: Note }, (note, ctx) => work(note.text, ctx))
+
+/** Keeps 4 MB in the forms of OpenAI and Anthropic, and asks a model with them before and after a wait. */
+const hoarder = agent('hoarder.v1', {}, async (_, ctx) => {
+  let context = await ctx.kept<any>('context', null)
+  const [openai, anthropic] = [new OpenAI(ctx.model('openai')), new Anthropic(ctx.model('openai'))]
+  const file = 'A line of a file.\n'.repeat(110_000)
+  if (!context) {
+    const task = { role: 'user', content: 'Read it.' } as const
+    const { message } = (await openai.chat.completions.create({ model: 'gpt-4o', messages: [task] })).choices[0]!
+    const { content } = await anthropic.messages.create({ model: 'claude', max_tokens: 9, messages: [task] })
+    const result = { type: 'tool_result', tool_use_id: content.find(block => block.type === 'tool_use')!.id, content: file }
+    context = {
+      openai: [task, message, { role: 'tool', tool_call_id: message.tool_calls![0]!.id, content: file }],
+      anthropic: [task, { role: 'assistant', content }, { role: 'user', content: [result] }],
+    }
+    await ctx.keep('context', context)
+  }
+  await ctx.read('found', {}, () => 1)
+  await openai.chat.completions.create({ model: 'gpt-4o', messages: context.openai })
+  await anthropic.messages.create({ model: 'claude', max_tokens: 9, messages: context.anthropic })
+  await ctx.sleep(60_000)
+  return ctx.keep('context', [file, file, file, file, file]).catch(String)
+})
 
 const reader = agent('reader.v1', { input: Note }, (note, ctx) => readClaim(note.text, ctx))
 const talker = agent('talker.v1', { input: Note }, (note, ctx) => talk(note.text, ctx))
@@ -146,6 +200,7 @@ for await (const line of createInterface(process.stdin)) {
 }`
 
 const charging = (order: number, cents: number) => ({ tool: 'charge', arguments: { order, cents } })
+const finding = (order: number) => ({ tool: 'find', arguments: { order } })
 const marking = (status: string) => ({ tool: 'mark', arguments: { order: 7, status } })
 
 describe('on the test host', () => {
@@ -161,7 +216,7 @@ describe('on the test host', () => {
       return model.call(this, this.agentType)
     })
     const repeated = [charging(7, 500), charging(7, 500), charging(8, 500), charging(7, 700), ...['open', 'closed', 'open'].map(marking)]
-    host = await TestHost.start([reader, talker, repeater, daily, summary, thrifty, fixer, assistant, mailer], {
+    host = await TestHost.start([reader, talker, repeater, daily, summary, thrifty, fixer, assistant, mailer, worker, hoarder], {
       defaults: '0.7',
       mcp: join(cwd, 'mcp.lock.json'),
       models: {
@@ -170,6 +225,8 @@ describe('on the test host', () => {
         repeater: [...repeated, 'Done.'],
         daily: [charging(9, 100), 'Done.', charging(9, 100), 'Done.'],
         summary: [{ status: 400, code: 'context_length_exceeded', message: 'Too long.' }, 'In short.'],
+        worker: [charging(1, 500), ...Array.from({ length: 64 }, (_, order) => finding(order)), 'One is paid.', charging(2, 500), 'Done.'],
+        hoarder: [finding(1), finding(2), 'Read.', 'Read.'],
         assistant: [{ tool: 'mail_send', arguments: { to: 'bob' } }, 'Sent.'],
       },
     })
@@ -188,6 +245,23 @@ describe('on the test host', () => {
 
     expect(charges).toEqual([[7, 500]])
     expect(await lastPrompt('talker')).toMatch(/Order 7 costs 500 cents.*charged/)
+  })
+
+  test('a long loop continues at its summary after an approval', async () => {
+    const run = await host.submit(worker, { text: 'Collect the debts.' })
+
+    for (let approvals = 0; approvals < 2; approvals++) await host.answer(run, (await host.questions(run))[0]!.id, true)
+
+    expect(await host.runToEnd(run)).toBe('Done.')
+    expect(charges.map(String)).toEqual(['1,500', '2,500'])
+    expect(await host.modelRequests('worker')).toHaveLength(68)
+    expect(await lastPrompt('worker')).toMatch(/^.{0,60}Your work so far: One is paid/)
+  })
+
+  test("a checkpoint holds megabytes of a provider's messages, and refuses more than eight", async () => {
+    expect(await host.runToEnd(await host.submit(hoarder, {}))).toContain('Summarize or drop older messages')
+
+    expect(await host.modelRequests('hoarder')).toHaveLength(4)
   })
 
   test('a scope decides which calls of a model are equal', async () => {

@@ -26,6 +26,8 @@ internal static partial class JournalKind
 
         public static readonly Sql IsShown = Sql.Raw($"kind = '{Decision}' AND tool LIKE '{ShownPrefix}%'");
 
+        public static readonly Sql IsPastIndex = Sql.Raw($"kind = '{Decision}' AND tool = '{HistoryTool}' AND args IS NOT NULL");
+
         public static readonly Sql IsIdOrRandom = Sql.Raw($"tool IN ('{IdTool}', '{RandomTool}')");
 
         /// <summary>Holds for a sleep, and for a wait for a message.</summary>

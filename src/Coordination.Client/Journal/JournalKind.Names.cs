@@ -33,7 +33,9 @@ internal static partial class JournalKind
     /// <summary>Returns the name of the checkpoint in which a step without a history keeps the winner of a timeout.</summary>
     public static string CheckpointOfTimeout(string name) => TimeoutPrefix + name;
 
-    public static bool IsCheckpoint(JournalRecord record) => HasPrefix(record, CheckpointPrefix) && record.Result is not null;
+    /// <summary>Whether the record has a checkpoint's value, or the references to its <see cref="CheckpointPieces"/>.</summary>
+    public static bool IsCheckpoint(JournalRecord record) =>
+        HasPrefix(record, CheckpointPrefix) && (record.Result ?? record.Args) is not null;
 
     /// <summary>Whether the record is a checkpoint of the agent's own, and not that of a timeout.</summary>
     public static bool IsAgentsCheckpoint(JournalRecord record) =>

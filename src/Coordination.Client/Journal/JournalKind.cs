@@ -97,6 +97,9 @@ internal static partial class JournalKind
     public static bool IsHistory(JournalRecord record) =>
         record is { Kind: Decision, Key: null, Tool: HistoryTool } or { Kind: Intent, Result: not null };
 
+    /// <summary>Whether the record's arguments say which earlier records a resumed step need not load.</summary>
+    public static bool IsPastIndex(JournalRecord record) => record is { Kind: Decision, Key: null, Tool: HistoryTool, Args: not null };
+
     /// <summary>Whether the record changes the state of an effect. A decision with a key, such as a refusal, does not.</summary>
     public static bool IsOfEffect(JournalRecord record) => record is { Key: not null, Kind: not Decision };
 

@@ -22,20 +22,19 @@ internal sealed class JournalReader(IUnitOfWorkFactory units)
         string stepId,
         bool compensating,
         CancellationToken cancellationToken
-    ) => OfStepAsync(runId, stepId, compensating, first: 0, cancellationToken);
+    ) => OfAsync(new JournalRange(runId, stepId, compensating), cancellationToken);
 
-    /// <summary>Returns the same from the sequence number <paramref name="first"/> on.</summary>
-    public Task<IReadOnlyList<JournalRecord>> OfStepAsync(
-        Guid runId,
-        string stepId,
-        bool compensating,
-        long first,
-        CancellationToken cancellationToken
-    )
-    {
-        var step = new JournalRange(runId, stepId, compensating, first);
-        return sql.IsSqlite ? ReadAsync(step, cancellationToken) : Batches.QueryAsync(step, cancellationToken);
-    }
+    /// <summary>Returns the records in a range, oldest first.</summary>
+    public Task<IReadOnlyList<JournalRecord>> OfAsync(JournalRange range, CancellationToken cancellationToken) =>
+        sql.IsSqlite ? ReadAsync(range, cancellationToken) : Batches.QueryAsync(range, cancellationToken);
+
+    /// <summary>Returns the last record from a range's start on for which <see cref="JournalKind.IsPastIndex"/> holds, if there is one.</summary>
+    public Task<IReadOnlyList<JournalRecord>> LastPastIndexAsync(JournalRange range, CancellationToken cancellationToken) =>
+        WhereAsync(range, $"seq >= {range.First} AND {JournalKind.InSql.IsPastIndex} ORDER BY seq DESC LIMIT 1", cancellationToken);
+
+    /// <summary>Returns the records of a step that have these sequence numbers, oldest first.</summary>
+    public Task<IReadOnlyList<JournalRecord>> AtAsync(JournalRange step, long[] seqs, CancellationToken cancellationToken) =>
+        WhereAsync(step, $"seq {seqs:in} ORDER BY seq", cancellationToken);
 
     /// <summary>Returns a run's records after the sequence number <paramref name="after"/>, oldest first.</summary>
     public Task<IReadOnlyList<JournalRecord>> OfRunAsync(Guid runId, long after, int limit, CancellationToken cancellationToken) =>
@@ -91,12 +90,26 @@ internal sealed class JournalReader(IUnitOfWorkFactory units)
         };
     }
 
+    private Task<IReadOnlyList<JournalRecord>> WhereAsync(JournalRange step, Sql rest, CancellationToken cancellationToken) =>
+        units.QueryAsync(
+            sql.Statement(
+                $"""
+                SELECT {Sql.Raw(Columns)} FROM coordination.effect_journal
+                WHERE run_id = {step.RunId} AND step_id = {step.StepId} AND compensating = {step.Compensating} AND {rest}
+                """
+            ),
+            Read,
+            cancellationToken
+        );
+
     private Task<IReadOnlyList<JournalRecord>> ReadAsync(JournalRange step, CancellationToken cancellationToken) =>
         units.QueryAsync(
             new Statement(
                 OfStep,
                 ("run", step.RunId, ColumnKind.Uuid),
                 ("first", step.First, ColumnKind.Int64),
+                ("last", step.Last, ColumnKind.Int64),
+                ("most", step.Limit, ColumnKind.Int64),
                 ("step", step.StepId, ColumnKind.Text),
                 ("compensating", step.Compensating, ColumnKind.Bool)
             ),
@@ -111,6 +124,8 @@ internal sealed class JournalReader(IUnitOfWorkFactory units)
                 OfSteps,
                 ("runs", steps.Select(step => step.RunId).ToArray(), ColumnKind.Uuid),
                 ("firsts", steps.Select(step => step.First).ToArray(), ColumnKind.Int64),
+                ("lasts", steps.Select(step => step.Last).ToArray(), ColumnKind.Int64),
+                ("mosts", steps.Select(step => step.Limit).ToArray(), ColumnKind.Int64),
                 ("steps", steps.Select(step => step.StepId).ToArray(), ColumnKind.Text),
                 ("compensations", steps.Select(step => step.Compensating).ToArray(), ColumnKind.Bool)
             )
@@ -121,14 +136,25 @@ internal sealed class JournalReader(IUnitOfWorkFactory units)
         );
 
     private string OfStep =>
-        field ??=
-            $"SELECT {Columns} FROM {table} WHERE run_id = @run AND seq >= @first AND step_id = @step AND compensating = @compensating ORDER BY seq";
+        field ??= $"""
+            SELECT {Columns} FROM {table}
+            WHERE run_id = @run AND seq >= @first AND seq <= @last AND step_id = @step AND compensating = @compensating ORDER BY seq LIMIT @most
+            """;
 
     private string OfSteps =>
         field ??= $"""
-            SELECT j.*, r.n FROM unnest(@runs, @firsts, @steps, @compensations) WITH ORDINALITY AS r(run, first, step, compensating, n)
+            SELECT j.*, r.n FROM unnest(@runs, @firsts, @lasts, @mosts, @steps, @compensations)
+              WITH ORDINALITY AS r(run, first, last, most, step, compensating, n)
             CROSS JOIN LATERAL ({PositionalSql.Rewrite(OfStep, name => $"r.{name}")}) AS j
             """;
+}
 
-    private sealed record JournalRange(Guid RunId, string StepId, bool Compensating, long First);
+/// <summary>The records of one step, or of its compensation, between two sequence numbers.</summary>
+internal sealed record JournalRange(Guid RunId, string StepId, bool Compensating)
+{
+    public long First { get; init; }
+    public long Last { get; init; } = long.MaxValue;
+
+    /// <summary>How many of them are read at most.</summary>
+    public long Limit { get; init; } = int.MaxValue;
 }

@@ -123,7 +123,8 @@ internal sealed record ValueLoss(LossKind Kind, string Pointer, Type Root)
         && JsonPointer.Find(WholeJson.Unsorted(restored, Root, AgentJson.WithNulls), Pointer) is { } now
         && !JsonElement.DeepEquals(before, now);
 
-    private static ValueLoss? Between(object original, Type type, Func<object?> read, Func<object?, JsonElement> write)
+    /// <summary>The same for a serializer that also writes other JSON.</summary>
+    public static ValueLoss? Between(object original, Type type, Func<object?> read, Func<object?, JsonElement> write)
     {
         object? copy;
         try

@@ -182,12 +182,12 @@ public abstract partial class AgentContext
     /// <summary>Saves a checkpoint, for example the position in a long task. Later attempts of the step read it with <see cref="Kept{T}"/>. The last value saved under a
     /// name wins.</summary>
     /// <param name="name">Names the value within the step: 1 to 100 characters.</param>
-    /// <param name="value">Up to 64 KB as JSON.</param>
+    /// <param name="value">Up to 8 MB as JSON. It may contain chat messages.</param>
     /// <exception cref="ArgumentException">The name or the value is too long.</exception>
-    public Task KeepAsync<T>(string name, T value) => Session.Kept.KeepAsync(name, value);
+    public Task KeepAsync<T>(string name, T value) => Session.Kept.KeepAsync(name, value, CheckpointMessages.Instance);
 
     /// <summary>Returns the checkpoint that this step has saved under a name, or <paramref name="otherwise"/> if there is none.</summary>
-    public T Kept<T>(string name, T otherwise) => Session.Kept.Find(name, otherwise);
+    public T Kept<T>(string name, T otherwise) => Session.Kept.Find(name, otherwise, CheckpointMessages.Instance);
 
     /// <summary>
     /// Declares that the step's result is incomplete. Without the defaults 0.6, and in a compensation, a step that has

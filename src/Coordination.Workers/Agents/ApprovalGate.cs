@@ -128,7 +128,9 @@ internal sealed class ApprovalGate : IApprovalGate
         var (scheduler, id) = (session.Scheduler, questions.ApprovalIdOf(function.Name, arguments));
         lock (scheduler.Gate)
         {
-            return scheduler.History.Named(RequestKind.Question, id).FirstOrDefault(scheduler.Current.Scope.Replay.Matcher.IsUnmatched)
+            return scheduler
+                    .History.LoadedNamed(RequestKind.Question, id)
+                    .FirstOrDefault(scheduler.Current.Scope.Replay.Matcher.IsUnmatched)
                     is { } question
                 && !IsRecordedBefore(call, question.Number);
         }
@@ -136,7 +138,7 @@ internal sealed class ApprovalGate : IApprovalGate
 
     private bool IsRecordedBefore(Request call, int number) =>
         session
-            .Scheduler.History.Named(call.Kind, call.Name)
+            .Scheduler.History.LoadedNamed(call.Kind, call.Name)
             .TakeWhile(state => state.Number < number)
             .Any(state => state.Request.Hash == call.Hash && session.Scheduler.Current.Scope.Replay.Matcher.IsUnmatched(state));
 }

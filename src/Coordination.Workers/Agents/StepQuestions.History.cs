@@ -50,9 +50,7 @@ internal sealed partial class StepQuestions
             },
             added =>
             {
-                var number = Enumerable
-                    .Range(1, int.MaxValue - 1)
-                    .First(one => scheduler.History.Find(QuestionIds.Numbered(questionId, one)) is null);
+                var number = scheduler.History.FirstUnused(1, one => QuestionIds.Numbered(questionId, one));
                 return added with
                 {
                     Key = added.Key ?? QuestionIds.Numbered(questionId, number),
@@ -89,7 +87,7 @@ internal sealed partial class StepQuestions
     private bool IsUnused(string questionId, int number) =>
         session!.Scheduler is var scheduler
         && number > 0
-        && scheduler.History.Find(QuestionIds.Numbered(questionId, number)) is { } earlier
+        && scheduler.History.FindLoaded(QuestionIds.Numbered(questionId, number)) is { } earlier
         && (earlier.IsWithdrawn || scheduler.Current.Scope.Replay.Matcher.IsUnmatched(earlier))
         && !(scheduler.History.LastAct?.Number > earlier.Number);
 

@@ -55,7 +55,7 @@ internal sealed class RecordedChildRuns(RunClient runs, Func<string, IEnumerable
                 .. scope
                     .Open.Select(call => call.Entry)
                     .Concat(scope.Replay.Matcher.Unmatched)
-                    .Concat(step.History.Requests.Where(state => state is { Completion: null, IsWithdrawn: false }))
+                    .Concat(step.History.LoadedRequests.Where(state => state is { Completion: null, IsWithdrawn: false }))
                     .Where(state => state.Request.Kind == RequestKind.ChildRun)
                     .Select(state => state.Request.Name)
                     .Distinct(StringComparer.Ordinal),

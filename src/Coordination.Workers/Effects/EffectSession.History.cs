@@ -174,7 +174,7 @@ internal sealed partial class EffectSession : IStepCommands
     /// <summary>Returns the equal calls that an earlier execution has begun, and that this one has not reached. The caller holds the scheduler's lock.</summary>
     public IEnumerable<RequestState> BegunCalls(Request call, string? branch) =>
         Scheduler
-            .History.Named(call.Kind, call.Name)
+            .History.LoadedNamed(call.Kind, call.Name)
             .Where(state =>
                 (state.Request.Hash, state.Request.Branch, state.IsWithdrawn) == (call.Hash, branch, false)
                 && Scheduler.Current.Scope.Replay.Matcher.IsUnmatched(state)
@@ -184,13 +184,18 @@ internal sealed partial class EffectSession : IStepCommands
     /// <summary>Derives the id of a new request. A step that runs again after a restore then submits the same runs, which have the same idempotency keys.</summary>
     private Guid CommandIdOf(Request request)
     {
-        commandCounts ??= Scheduler.History.Requests.CountBy(state => (state.Request.Name, state.Request.Hash)).ToDictionary();
-        var count = ++CollectionsMarshal.GetValueRefOrAddDefault(commandCounts, (request.Name, request.Hash), out _);
-        return DerivedRun.IdOf(settings.Command.RunIdOfKeys, KeyOf("command", [request.Name, request.Hash ?? "", $"{count}"]));
+        commandCounts ??= Scheduler.History.LoadedRequests.CountBy(state => (state.Request.Name, state.Request.Hash)).ToDictionary();
+        ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(commandCounts, (request.Name, request.Hash), out _);
+        count = Past is null ? count + 1 : Scheduler.History.FirstUnused(count + 1, number => $"{IdOf(number)}");
+        return IdOf(count);
+
+        Guid IdOf(int number) =>
+            DerivedRun.IdOf(settings.Command.RunIdOfKeys, KeyOf("command", [request.Name, request.Hash ?? "", $"{number}"]));
     }
 
     private async Task<T> RunAsync<T>(PendingCall call, Func<PendingCall, Task<T>> run, Action<Request>? placed)
     {
+        RecallFor(call.Request);
         placed?.Invoke(call.Request);
         if (WaitInsteadOf(call) is { } wait)
         {
@@ -236,9 +241,10 @@ internal sealed partial class EffectSession : IStepCommands
     private void StartHistory()
     {
         var policy = settings.Policy(this);
-        var entries = HistoryWriter.Read(Resumed).ToList();
+        var entries = ledger.Loaded.Entries.ConvertAll(one => one.Entry);
         var startedAt = entries.OfType<Request>().FirstOrDefault()?.StartedAt ?? (Resumed is [var first, ..] ? first.At : ledger.BegunAt);
         receives = ReceiveCall.AllOf(Resumed).ToDictionary(call => call.Number);
+        droppedReceives = ledger.Loaded.Spans.Sum(span => span.Receives);
         var scheduler = new StepScheduler(
             new SchedulerSettings
             {
@@ -279,10 +285,14 @@ internal sealed partial class EffectSession : IStepCommands
                 WatchesRaces = Defaults.WatchesRaces,
                 OmitsReplayedLogs = Defaults.OmitsReplayedLogsInDotNet,
                 Unrecorded = Unrecorded,
+                Past = Past is null
+                    ? null
+                    : new PastSettings(Past, () => HistoryWriter.Read(ledger.Whole), Recalled, () => ReplayWithPast()),
                 HasMessage = request => receives.GetValueOrDefault(request.Number)?.Message is not null,
             },
             entries
         );
+        scheduler.History.IndexedAt = ledger.Loaded.Index?.LastRequest ?? 0;
         journal.Use(scheduler, policy);
         Kept = new Checkpoints(this, journal, policy.OpenCheckpoints());
         ReserveModelKeys();
@@ -290,7 +300,7 @@ internal sealed partial class EffectSession : IStepCommands
 
     private void ReserveModelKeys()
     {
-        foreach (var model in Scheduler.History.Named(RequestKind.Model, JournalKind.ModelName).Where(state => !state.IsWithdrawn))
+        foreach (var model in Scheduler.History.LoadedNamed(RequestKind.Model, JournalKind.ModelName).Where(state => !state.IsWithdrawn))
         {
             ModelKeys.Reserve(model.Request.Key!);
         }

@@ -34,7 +34,7 @@ internal sealed partial class EffectSession
                 Skipped = completed.journal.Now - settings.Time.GetUtcNow(),
             }
         );
-        await ledger.ResumeAsync(CancellationToken.None);
+        await ledger.ResumeAsync(dropsPast: false, CancellationToken.None);
         Loops.Load();
         foreach (var key in OpenKeys())
         {

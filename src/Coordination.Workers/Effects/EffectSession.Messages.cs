@@ -5,6 +5,9 @@ internal sealed partial class EffectSession
 {
     private Dictionary<int, ReceiveCall> receives = [];
 
+    /// <summary>How many calls of the <see cref="Past"/> are missing in <see cref="receives"/>.</summary>
+    private int droppedReceives;
+
     public Mailbox Mailbox { get; }
 
     /// <summary>The recorded calls for messages that this execution has neither made again nor skipped.</summary>
@@ -58,7 +61,7 @@ internal sealed partial class EffectSession
                 return known;
             }
 
-            Mailbox.ThrowIfTooMany(receives.Count);
+            Mailbox.ThrowIfTooMany(receives.Count + droppedReceives);
             return receives[request.Number] = new ReceiveCall
             {
                 Number = request.Number,

@@ -36,7 +36,7 @@ internal sealed partial class EffectSession
         Swallowed = new SwallowedFailures(Failures);
         CutOffLoops = new CutOffLoops(Failures);
         Models = new ModelSpending(settings, journal, Failures);
-        ledger = new EffectLedger(settings, journal, Failures);
+        ledger = new EffectLedger(settings, journal, Failures, Suspension);
         ModelKeys = new ModelKeys(ledger, (hash, ordinal) => KeyOf(JournalKind.ModelTool, [hash, $"{ordinal}"]))
         {
             IsOffline = settings.Offline is not null || settings.InPlaceOfCall is not null,
@@ -149,12 +149,13 @@ internal sealed partial class EffectSession
     /// <inheritdoc cref="EffectLedger.ResumeAsync"/>
     public async Task ResumeAsync(CancellationToken cancellationToken)
     {
-        await ledger.ResumeAsync(cancellationToken);
+        await LoadJournalAsync(cancellationToken);
         Failures.Restore(Resumed, Find);
         StartHistory();
         Suspension.CancelsCode = () => Defaults.CancelsAtSuspension && settings.HasSlot && !IsRemote && Flow.Current?.Call is null;
         journal.Shown = new ShownValues(journal, Resumed);
         ledger.NoteCleanUpOfEarlierEffects();
+        await Kept.PreloadAsync();
     }
 
     /// <summary>Waits for calls in flight and flushes the journal, so that nothing happens after the reply and all that it depends on is stored.</summary>

@@ -129,6 +129,9 @@ internal sealed record SessionSettings
     /// <summary>Set while replays are checked, in a test or under <c>dev</c>: unwinds the kept executions, which may hold a lock.</summary>
     public Func<bool>? ReleaseKept { get; init; }
 
+    /// <summary>How many requests lie between two <see cref="PastIndex"/> records at least; null if the step neither writes nor obeys one.</summary>
+    public int? MinRequestsPerIndex { get; init; }
+
     /// <summary>Whether a test suspends the step before each call that follows a new result.</summary>
     public bool SuspendsAtEveryCall { get; init; }
 

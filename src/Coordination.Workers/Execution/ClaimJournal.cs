@@ -33,6 +33,9 @@ internal sealed class ClaimJournal(
     /// <summary>The first load precedes every append of this attempt.</summary>
     private bool hasLoaded;
 
+    /// <summary>The hashes of the large values that this attempt has read or stored. A checkpoint shares most of its pieces with the one before.</summary>
+    private readonly SmallDictionary<string, bool> storedBodies = new(StringComparer.Ordinal);
+
     private StepClaim Claim => attempt.Claim;
 
     public DateTimeOffset Now
@@ -45,7 +48,17 @@ internal sealed class ClaimJournal(
         }
     }
 
-    public async Task<IReadOnlyList<JournalRecord>> LoadAsync(CancellationToken cancellationToken)
+    public Task<IReadOnlyList<JournalRecord>> LoadAsync(CancellationToken cancellationToken) =>
+        LoadOwnAsync(dropsPast: false, cancellationToken);
+
+    public Task<IReadOnlyList<JournalRecord>> LoadRecentAsync(CancellationToken cancellationToken) =>
+        LoadOwnAsync(dropsPast: true, cancellationToken);
+
+    /// <summary>Loads the journal of the claim's step, or that of its compensation.</summary>
+    public Task<IReadOnlyList<JournalRecord>> LoadAsync(bool compensating, CancellationToken cancellationToken) =>
+        LoadAsync(compensating, dropsPast: false, cancellationToken);
+
+    private async Task<IReadOnlyList<JournalRecord>> LoadOwnAsync(bool dropsPast, CancellationToken cancellationToken)
     {
         if (Claim.HasNoJournal && !hasLoaded)
         {
@@ -54,16 +67,21 @@ internal sealed class ClaimJournal(
             return [];
         }
 
-        return await LoadAsync(Claim.Command.Compensating, cancellationToken);
+        return await LoadAsync(Claim.Command.Compensating, dropsPast, cancellationToken);
     }
 
-    /// <summary>Loads the journal of the claim's step, or that of its compensation.</summary>
-    public async Task<IReadOnlyList<JournalRecord>> LoadAsync(bool compensating, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<JournalRecord>> LoadAsync(bool compensating, bool dropsPast, CancellationToken cancellationToken)
     {
-        var (runId, stepId) = (Claim.Command.RunId, Claim.Command.StepId);
+        var step = new JournalRange(Claim.Command.RunId, Claim.Command.StepId, compensating);
         var records = await cache.LoadAsync(
-            (runId, stepId, compensating),
-            first => CertainlyAsync(() => reader.OfStepAsync(runId, stepId, compensating, first, cancellationToken))
+            (step.RunId, step.StepId, compensating),
+            first =>
+                CertainlyAsync(() =>
+                    dropsPast
+                        ? new RecentRecords(reader, step, cancellationToken).FromAsync(first)
+                        : reader.OfAsync(step with { First = first }, cancellationToken)
+                ),
+            dropsPast
         );
         return
         [
@@ -79,14 +97,23 @@ internal sealed class ClaimJournal(
         ];
     }
 
-    public Task<byte[]?> ReadAsync(BodyReference result) =>
-        CertainlyAsync(() => bodies.Reader.FindAsync(Claim.Command.RunId, result, CancellationToken.None));
+    public async Task<byte[]?> ReadAsync(BodyReference result)
+    {
+        var body = await CertainlyAsync(() => bodies.Reader.FindAsync(Claim.Command.RunId, result, CancellationToken.None));
+        if (body is not null)
+        {
+            storedBodies[result.Hash] = true;
+        }
+
+        return body;
+    }
 
     /// <summary>Whether a result starts with the body-reference prefix. Such a result is stored externally, so it cannot be mistaken for a reference.</summary>
     private static bool LooksNamed(JournalRecord record) =>
         record is { Key: not null, Result: { } result } && BodyReference.HasPrefix(result);
 
-    private static bool IsHeavy(JournalRecord record) => record is { Key: not null, Result.Length: > MaxInJournal } || LooksNamed(record);
+    private static bool IsHeavy(JournalRecord record) =>
+        record is { Key: not null, Result.Length: > MaxInJournal } || LooksNamed(record) || CheckpointPieces.AreNeededFor(record);
 
     private async Task<IReadOnlyList<JournalRecord>> LightAsync(IReadOnlyList<JournalRecord> records)
     {
@@ -101,23 +128,38 @@ internal sealed class ClaimJournal(
 
     private async Task<JournalRecord> LightAsync(JournalRecord record)
     {
-        var reference = BodyReference.To(record.Result!);
-        var body = new Dictionary<string, byte[]>(StringComparer.Ordinal) { [reference.Hash] = record.Result! };
         try
         {
-            await CertainlyAsync(async () =>
+            if (record.Key is null)
             {
-                await bodies.StoreAsync(record.RunId, body, isPayload: false, CancellationToken.None);
-                return true;
-            });
+                var (light, pieces) = CheckpointPieces.Split(record);
+                await StoreAsync(pieces);
+                return light;
+            }
+
+            var reference = BodyReference.To(record.Result!);
+            await StoreAsync([(reference, record.Result!)]);
             return record with { Result = reference.ToText() };
         }
         catch (Exception error) when (error is not (OperationCanceledException or FailpointException))
         {
             ThrowIfLost();
             // The effect happened, so a result that cannot be stored must not make it look failed.
-            logger.ResultNotKept(error, record.Tool, Claim.Command.StepId, Claim.Command.RunId, reference.Bytes);
-            return record with { Result = null, Detail = $"its result of {reference.Bytes:N0} bytes could not be stored" };
+            logger.ResultNotKept(error, record.Tool, Claim.Command.StepId, Claim.Command.RunId, record.Result!.Length);
+            return record with { Result = null, Detail = $"its result of {record.Result.Length:N0} bytes could not be stored" };
+        }
+    }
+
+    private async Task StoreAsync(List<(BodyReference Reference, byte[] Bytes)> values)
+    {
+        foreach (var (reference, bytes) in values.Where(value => !storedBodies.ContainsKey(value.Reference.Hash)))
+        {
+            var body = new Dictionary<string, byte[]>(StringComparer.Ordinal) { [reference.Hash] = bytes };
+            storedBodies[reference.Hash] = await CertainlyAsync(async () =>
+            {
+                await bodies.StoreAsync(Claim.Command.RunId, body, isPayload: false, CancellationToken.None);
+                return true;
+            });
         }
     }
 

@@ -32,6 +32,9 @@ internal sealed class EffectSessions(
     KeptExecutions? kept = null
 )
 {
+    /// <summary>Fewer requests cost less to load than to index.</summary>
+    private const int MinRequestsPerIndex = 128;
+
     private readonly QuietTimes quietTimes = new();
     private readonly JournalCache cache = new();
 
@@ -101,6 +104,8 @@ internal sealed class EffectSessions(
                 UndoesEffects = attempt.Agent.Adapter.Undoes,
                 LoadStepJournal = token => records.LoadAsync(compensating: false, token),
                 ReleaseKept = kept is null ? null : kept.ReleaseBlocking,
+                // A kept execution goes on against the whole journal.
+                MinRequestsPerIndex = claim.Command is ExecuteCommand && kept is null ? MinRequestsPerIndex : null,
                 SuspendsAtEveryCall = options.SuspendsAtEveryCall,
                 Gates = [budget],
                 Spending = budget,

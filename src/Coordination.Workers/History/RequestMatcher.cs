@@ -42,7 +42,8 @@ internal class RequestMatcher
         ignoresSkipped = Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.Continue, Nondeterminism.CheckpointSubject);
         (this.step, keepsModelAnswers) = (step, step.Settings.KeepsModelAnswers);
         changed = new ChangedRequests(state => unmatched.Contains(state) && !state.IsWithdrawn && MayBeKept(state));
-        Add([.. step.History.InScope(scope).Where(state => !state.IsWithdrawn)]);
+        var ofScope = scope is null ? step.History.LoadedIn(null) : step.History.InScope(scope);
+        Add([.. ofScope.Where(state => !state.IsWithdrawn)]);
     }
 
     public IReadOnlyList<RequestState> Recorded => recorded;

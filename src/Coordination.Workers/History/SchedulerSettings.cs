@@ -88,7 +88,22 @@ internal sealed record SchedulerSettings
 
     /// <summary>Whether a request for a message has taken one.</summary>
     public required Func<Request, bool> HasMessage { get; init; }
+
+    /// <summary>Null if the whole history is loaded.</summary>
+    public PastSettings? Past { get; init; }
 }
+
+/// <summary>How the scheduler deals with the iterations that are not loaded.</summary>
+/// <param name="Dropped">Those iterations.</param>
+/// <param name="WholeHistory">Recalls all entries that the execution has found.</param>
+/// <param name="Recalled">Is told the requests that were not loaded, once they are.</param>
+/// <param name="ReplayWithPast">Suspends the step, so that it replays them.</param>
+internal sealed record PastSettings(
+    DroppedPast Dropped,
+    Func<IEnumerable<HistoryEntry>> WholeHistory,
+    Action<List<RequestState>> Recalled,
+    Action ReplayWithPast
+);
 
 /// <summary>The times of a replay. They decide when a step is suspended or held, and never whether it may act.</summary>
 internal sealed record ReplaySettings

@@ -21,12 +21,19 @@ internal class ScopeReplay
     private readonly List<PendingCall> postponed = [];
     private readonly List<HistoryEntry> staged = [];
 
+    /// <summary>The checkpoints at the ends of dropped spans that the code has not skipped yet. The replay cannot end without them.</summary>
+    private readonly List<RequestState> unskipped;
+
     public ScopeReplay(StepScheduler step, RequestMatcher matcher)
     {
         (this.step, Matcher) = (step, matcher);
         ordered = new(Matcher.Recorded.Where(IsOrdered).OrderBy(state => state.Position));
         undelivered = [.. ordered];
         expected = [.. Matcher.Recorded.Where(IsExpected)];
+        unskipped =
+        [
+            .. (step.Settings.Past?.Dropped.Spans ?? []).Select(span => step.History.Find(span.End.Number)!).Where(Matcher.IsUnmatched),
+        ];
         IsOver = Matcher.Recorded.Count == 0;
     }
 
@@ -36,7 +43,10 @@ internal class ScopeReplay
     public bool IsOver { get; private set; }
 
     /// <summary>Whether the code has come to the end of the history. <see cref="IsOver"/> follows when it next waits.</summary>
-    public bool HasCaughtUp => IsOver || (undelivered.Count == 0 && expected.Count == 0);
+    public bool HasCaughtUp => IsOver || (undelivered.Count == 0 && expected.Count == 0 && unskipped.Count == 0);
+
+    /// <summary>The number of the latest checkpoint that the code has skipped to; 0 if there is none.</summary>
+    public int SkippedTo { get; private set; }
 
     /// <summary>How long the unrecorded work took that the replay may be repeating.</summary>
     public TimeSpan Lag =>
@@ -158,6 +168,8 @@ internal class ScopeReplay
     public List<RequestState> Skip(RequestState read, RequestState checkpoint)
     {
         var skipped = Matcher.Skip(read, checkpoint);
+        unskipped.RemoveAll(skipped.Contains);
+        SkippedTo = Math.Max(SkippedTo, checkpoint.Number);
         expected.ExceptWith(skipped);
         undelivered.ExceptWith(skipped);
         skipped.ForEach(state => state.DeliveredAfter = 0);
@@ -268,6 +280,12 @@ internal class ScopeReplay
     /// <returns>Why the step is held; null if it goes on.</returns>
     public Nondeterminism? Stalled(string ending, bool hasCrashed)
     {
+        if (unskipped.Count > 0)
+        {
+            step.Settings.Past!.ReplayWithPast();
+            return null;
+        }
+
         if (undelivered.Count > 0)
         {
             Amend(AmendmentKind.Unordered, undelivered);

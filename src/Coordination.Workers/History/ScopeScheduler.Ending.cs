@@ -80,8 +80,6 @@ internal sealed partial class ScopeScheduler
     /// </summary>
     public void RetryAfter(Exception? error)
     {
-        var lastFallback =
-            Step.History.InScope(Key).LastOrDefault(state => state.Request is { IsAct: true } or { Kind: RequestKind.Model })?.Number ?? 0;
         Retry([
             .. failed.Values.Where(call =>
                 (
@@ -92,10 +90,13 @@ internal sealed partial class ScopeScheduler
                 )
                 || (
                     call.Error is EffectFailure { Retryable: true } failure
-                    && (Settings.IsUndeclared(failure) || lastFallback <= call.Entry.CompletedAfter)
+                    && (Settings.IsUndeclared(failure) || LastFallback() <= call.Entry.CompletedAfter)
                 )
             ),
         ]);
+
+        int LastFallback() =>
+            Step.History.InScope(Key).LastOrDefault(state => state.Request is { IsAct: true } or { Kind: RequestKind.Model })?.Number ?? 0;
     }
 
     /// <summary>Removes these failures from the history, with the cancellations that they may have caused. The caller holds the lock.</summary>

@@ -43,15 +43,26 @@ internal sealed class RequestState(Request request, ImmutableHashSet<int> checkp
     public bool IsWithdrawn { get; set; }
 }
 
-/// <summary>Folds the entries of a step's history into the state of each request. Pure, and not thread safe.</summary>
-internal sealed class StepHistory
+/// <summary>
+/// Folds the entries of a step's history into the state of each request. Not thread safe. A member that could return a request of the
+/// <see cref="DroppedPast"/> recalls it first, unless its name has <c>Loaded</c>. Dropped requests have ended, and the replay has skipped them.
+/// </summary>
+/// <param name="past">Null if the whole history is loaded.</param>
+/// <param name="recall">Loads the dropped requests.</param>
+internal sealed class StepHistory(DroppedPast? past = null, Func<List<RequestState>>? recall = null)
 {
-    private readonly Dictionary<int, RequestState> requests = [];
-    private readonly Dictionary<string, List<RequestState>> byScope = new(StringComparer.Ordinal);
-    private readonly Dictionary<(RequestKind, string), List<RequestState>> byName = [];
-    private readonly List<Request> acts = [];
-    private readonly Dictionary<string, RequestState> byKey = new(StringComparer.Ordinal);
+    private Dictionary<int, RequestState> requests = [];
+    private Dictionary<string, List<RequestState>> byScope = new(StringComparer.Ordinal);
+    private Dictionary<(RequestKind, string), List<RequestState>> byName = [];
+    private List<Request> acts = [];
+    private Dictionary<string, RequestState> byKey = new(StringComparer.Ordinal);
     private int lastCompleted;
+
+    /// <summary>Null once the history has all requests.</summary>
+    public DroppedPast? Past { get; private set; } = past;
+
+    /// <summary>The step's last request at the time of its last index. A new entry should not build on an earlier one, which may have been dropped.</summary>
+    public int IndexedAt { get; set; }
 
     /// <summary>The number of entries.</summary>
     public int Length { get; private set; }
@@ -64,7 +75,14 @@ internal sealed class StepHistory
     public Request? LastAct => acts.LastOrDefault();
 
     /// <summary>The requests that may have changed the outside world, in order.</summary>
-    public IReadOnlyList<Request> Acts => acts;
+    public IReadOnlyList<Request> Acts => Whole(isNeeded: true).acts;
+
+    /// <summary>Returns those of them that follow a request, the latest first.</summary>
+    public IEnumerable<Request> ActsAfter(int number)
+    {
+        var all = Whole(Past?.Spans[^1].End.Number > number).acts;
+        return Enumerable.Range(1, all.Count).Select(back => all[^back]).TakeWhile(act => act.Number > number);
+    }
 
     /// <summary>The number of the step's last request at the time of the last finished wait, after which a read may have another result.</summary>
     public int LastWait { get; private set; }
@@ -74,16 +92,52 @@ internal sealed class StepHistory
     /// <summary>The names of the child runs that have left acts, that have acted within a time limit, or that the code has stopped waiting for.</summary>
     public SortedSet<string> DoubtfulChildren { get; } = new(StringComparer.Ordinal);
 
-    public IEnumerable<RequestState> Requests => requests.Values;
+    public IEnumerable<RequestState> Requests => Whole(isNeeded: true).LoadedRequests;
 
-    public RequestState? Find(int number) => requests.GetValueOrDefault(number);
+    public IEnumerable<RequestState> LoadedRequests => requests.Values;
+
+    public RequestState? Find(int number) => Whole(Past?.SpanOf(number) is not null).requests.GetValueOrDefault(number);
 
     /// <summary>Returns the first request to which the key was allocated.</summary>
-    public RequestState? Find(string key) => byKey.GetValueOrDefault(key);
+    public RequestState? Find(string key) => Whole(IsDropped(key)).FindLoaded(key);
 
-    public IReadOnlyList<RequestState> InScope(string? scope) => byScope.GetValueOrDefault(scope ?? "") ?? [];
+    public RequestState? FindLoaded(string key) => byKey.GetValueOrDefault(key);
 
-    public IReadOnlyList<RequestState> Named(RequestKind kind, string name) => byName.GetValueOrDefault((kind, name)) ?? [];
+    /// <summary>Returns the first number, from the given one on, whose key no request has. The used numbers must be consecutive.</summary>
+    public int FirstUnused(int from, Func<int, string> keyOf)
+    {
+        for (var number = from; ; number++)
+        {
+            number = Past?.Names.NextAbsent(number, keyOf) ?? number;
+            if (!byKey.ContainsKey(keyOf(number)))
+            {
+                return number;
+            }
+        }
+    }
+
+    public IReadOnlyList<RequestState> InScope(string? scope) => Whole(scope is null || IsDropped(scope)).LoadedIn(scope);
+
+    public IReadOnlyList<RequestState> LoadedIn(string? scope) => byScope.GetValueOrDefault(scope ?? "") ?? [];
+
+    public IReadOnlyList<RequestState> Named(RequestKind kind, string name) =>
+        Whole(Past?.Names.Has(kind, name) is true).LoadedNamed(kind, name);
+
+    public IReadOnlyList<RequestState> LoadedNamed(RequestKind kind, string name) => byName.GetValueOrDefault((kind, name)) ?? [];
+
+    /// <summary>Loads the dropped requests. It builds new collections, because a caller may be enumerating the old ones.</summary>
+    public void Recall()
+    {
+        if (Past is null)
+        {
+            return;
+        }
+
+        Past = null;
+        var all = recall!().Concat(requests.Values).OrderBy(state => state.Number).ToList();
+        (requests, byScope, byName, acts, byKey) = ([], new(StringComparer.Ordinal), [], [], new(StringComparer.Ordinal));
+        all.ForEach(Index);
+    }
 
     public void Apply(HistoryEntry entry)
     {
@@ -92,6 +146,12 @@ internal sealed class StepHistory
         {
             case Request request:
                 Add(request);
+                break;
+            case DroppedSpan span:
+                Add(span.End);
+                acts.AddRange(span.LastAct is { } act ? [act] : []);
+                (Length, LastWait) = (span.Length, span.LastWait);
+                Progress += span.End.Number - span.Start - 1;
                 break;
             case Completion completion when Find(completion.Request) is { } state:
                 (state.Completion, state.Position, state.CompletedAfter, state.IsUnordered) = (completion, Length, LastNumber, false);
@@ -142,17 +202,35 @@ internal sealed class StepHistory
         var state = new RequestState(request, request.Kind == RequestKind.CheckpointRead ? reads.Add(request.Number) : reads);
         var limits = Find(request.After)?.Limits ?? [];
         state.Limits = request.IsTimeLimit ? limits.Add(state) : limits;
-        requests[request.Number] = state;
         Find(request.Replaces ?? 0)?.ReplacedBy = state;
         Progress += request.Origin is null || request.IsAct ? 1 : 0;
         LastNumber = Math.Max(LastNumber, request.Number);
+        Index(state);
+    }
+
+    private void Index(RequestState state)
+    {
+        var request = state.Request;
+        requests[request.Number] = state;
         byScope.GetOrAdd(request.Scope ?? "").Add(state);
         byName.GetOrAdd((request.Kind, request.Name)).Add(state);
         // A second request of one key makes no call.
-        if ((request.Key is not { } key || byKey.TryAdd(key, state)) && request.IsAct)
+        if ((request.Key is not { } key || (!IsDropped(key) && byKey.TryAdd(key, state))) && request.IsAct)
         {
             acts.Add(request);
         }
+    }
+
+    private bool IsDropped(string key) => Past?.Names.Has(key) is true;
+
+    private StepHistory Whole(bool isNeeded)
+    {
+        if (isNeeded)
+        {
+            Recall();
+        }
+
+        return this;
     }
 }
 

@@ -17,6 +17,7 @@ internal sealed class StepScheduler
     public StepScheduler(SchedulerSettings settings, IEnumerable<HistoryEntry> recorded)
     {
         (Settings, startedAt) = (settings, settings.Time.GetTimestamp());
+        History = new StepHistory(settings.Past?.Dropped, RecallPast);
         ChangedPrompts = settings.ResultsForPrompts is { } results ? new ChangedPrompts(this, results) : null;
         Load(recorded);
         settings.Amend?.Invoke(History, Append);
@@ -29,7 +30,7 @@ internal sealed class StepScheduler
     /// <summary>Guards the history and all schedulers of the execution. The agent's code never runs under it.</summary>
     public Lock Gate { get; } = new();
     public SchedulerSettings Settings { get; }
-    public StepHistory History { get; } = new();
+    public StepHistory History { get; }
 
     /// <summary>The entries that the next commit must store, in order.</summary>
     public List<HistoryEntry> Unstored { get; } = [];
@@ -309,6 +310,25 @@ internal sealed class StepScheduler
                 EarlierEdits[edits.Key] = edits;
             }
         }
+    }
+
+    /// <summary>Returns the dropped requests, as a replay would have left them after it had skipped them.</summary>
+    private List<RequestState> RecallPast()
+    {
+        var (past, whole) = (Settings.Past!, new StepHistory());
+        foreach (var entry in past.WholeHistory())
+        {
+            whole.Apply(entry);
+            if (entry is CallText text && past.Dropped.Names.Has(text.Key))
+            {
+                earlierText.GetOrAdd(text.Key).Add(text);
+            }
+        }
+
+        var dropped = whole.Requests.Where(state => past.Dropped.SpanOf(state.Number) is not null).ToList();
+        dropped.ForEach(state => state.DeliveredAfter = 0);
+        past.Recalled(dropped);
+        return dropped;
     }
 
     private void WakeAll()

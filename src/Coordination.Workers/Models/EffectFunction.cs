@@ -64,7 +64,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         {
             var first = FirstIntent(arguments);
             var intent = IsRepeatable ? session.Policy.Repeated(first) : first;
-            if (session.Find(intent.Key) is null && ToolArguments.Problem(InnerFunction, arguments) is { } problem)
+            if (!session.HasCalled(intent.Key) && ToolArguments.Problem(InnerFunction, arguments) is { } problem)
             {
                 return new ToolFailure(ReasonCode.ContractInvalid, problem);
             }
@@ -186,7 +186,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
 
         try
         {
-            var isUsed = session.Find(FirstIntent(arguments).Key) is { Status: EffectStatus.Succeeded };
+            var isUsed = session.HasSucceeded(FirstIntent(arguments).Key);
             return scheduler
                 .Take(new Request(RequestKind.Value, $"the scope of {tool.Id}"), added => added with { IsSuppressed = isUsed })
                 .Request.IsSuppressed;

@@ -280,6 +280,8 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
                 .Session
                 .Defaults,
             KeepModelAnswers = change == Change.Prompts,
+            // Loops drop their past at once.
+            MinRequestsPerIndex = seed % 5 == 0 ? null : 0,
             Replay = () =>
                 new ReplaySettings
                 {

@@ -474,7 +474,7 @@ class Context:
         return value
 
     async def keep(self, name: str, value: object) -> None:
-        """Save a checkpoint of up to 64 KB. It must have all that later code needs of the earlier calls."""
+        """Save a checkpoint of up to 8 MB. It must have all that later code needs of the earlier calls."""
         await current_scope().request("keep", name=name, value=_values.record(value))
 
     def show(self, name: str, value: object) -> None:

@@ -358,6 +358,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
     )
     {
         var lines = new List<JournalRecording>();
+        var inPieces = new Stack<(int Line, JournalRecord Record)>();
         var (columns, limit) = (Sql.Raw(JournalReader.Columns), Sql.Raw($"{JournalPage}"));
         for (var (after, count) = (0L, JournalPage); count == JournalPage; )
         {
@@ -368,12 +369,24 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
             var page = await reads.QueryAsync(query.For(reads.Dialect), journal.Read, cancellationToken);
             foreach (var record in page)
             {
-                var line = JournalRecording.Of(record with { Result = await ResultAsync(record, cancellationToken) });
+                var hasPieces = CheckpointPieces.SizeOf(record) > 0;
+                if (hasPieces)
+                    inPieces.Push((lines.Count, record));
+                // An export has the whole journal, and no stored values to refer to.
+                var args = hasPieces || JournalKind.IsPastIndex(record) ? null : record.Args;
+                var line = JournalRecording.Of(record with { Args = args, Result = await ResultAsync(record, cancellationToken) });
                 size.Add($"{line.Key}{line.ArgsHash}{line.Detail}{line.Args}{line.Result}");
                 lines.Add(line);
                 after = record.Seq;
             }
             count = page.Count;
+        }
+        // Large checkpoints repeat each other, and a replay needs only the last ones.
+        var room = BodyLimits.MaxTogether;
+        foreach (var (index, record) in inPieces.TakeWhile(one => (room -= CheckpointPieces.SizeOf(one.Record)) >= 0))
+        {
+            if (await CheckpointPieces.JoinAsync(record, piece => bodies.FindAsync(runId, piece, cancellationToken)) is { } value)
+                lines[index] = lines[index] with { Result = size.Add(Encoding.UTF8.GetString(value)) };
         }
         return lines;
     }

@@ -150,6 +150,8 @@ internal sealed class TranscriptBuilder(
             record is { Result: not null, Tool: not (JournalKind.TurnMessageTool or JournalKind.TurnCommandTool or JournalKind.NotesTool) }
         )
             Show(EntryOf(record) with { Tool = new TranscriptTool(record.Tool ?? "checkpoint") { Result = ResultOf(record) } });
+        else if (CheckpointPieces.SizeOf(record) is > 0 and var bytes)
+            Show(EntryOf(record) with { Note = $"A checkpoint of {bytes:N0} bytes was saved." });
     }
 
     private void AddStoppedCall(JournalRecord record)

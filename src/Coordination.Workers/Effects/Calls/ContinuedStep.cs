@@ -12,7 +12,7 @@ internal sealed class ContinuedStep(int afterAttempt, StepJournal journal, Effec
     /// <summary>The names of the child runs to which this execution has given a successor.</summary>
     private readonly HashSet<string> added = new(StringComparer.Ordinal);
 
-    private OpenFailures Failures => LazyInitializer.EnsureInitialized(ref field!, () => new([.. ledger.Resumed.Where(IsOfSource)]));
+    private OpenFailures Failures => LazyInitializer.EnsureInitialized(ref field!, () => new([.. ledger.Whole.Where(IsOfSource)]));
 
     /// <summary>The notes about successors that this execution has found, by the child's name.</summary>
     private ILookup<string?, JournalRecord> Successors =>

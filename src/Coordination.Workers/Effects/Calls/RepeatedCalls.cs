@@ -46,15 +46,15 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
         }
 
         var made = Count(first);
-        var last = made == 0 ? null : history.Find(KeyOf(first, made - 1))!.Request;
+        var last = made == 0 ? null : KeyOf(first, made - 1);
         var isNew =
             last is null
             || first.Tool.Class switch
             {
                 EffectClass.Pure => FailuresInARow(first, made) < MaxFailures,
                 _ when WasRefused(first, last) => FailuresInARow(first, made) < MaxFailures,
-                EffectClass.Idempotent => last.Value == first.ArgsHash
-                    && (isApprovedAgain || (isUndeclared && twin is null) || history.LastAct != last),
+                EffectClass.Idempotent => HadArguments(last, first.ArgsHash)
+                    && (isApprovedAgain || (isUndeclared && twin is null) || history.LastAct?.Key != last),
                 _ => isApprovedAgain,
             };
         return Seen(request with { Key = KeyOf(first, isNew ? made : made - 1), IsSuppressed = !isNew }, first, call);
@@ -65,9 +65,9 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
     {
         var made = Count(first);
         var left = Enumerable
-            .Range(0, made)
+            .Range(0, history.Excused.Count == 0 ? 0 : made)
             .Select(repetition => KeyOf(first, repetition))
-            .FirstOrDefault(key => history.Find(key)!.IsExcused && !session.WasRequested(key));
+            .FirstOrDefault(key => history.FindLoaded(key) is { IsExcused: true } && !session.WasRequested(key));
         return request with { Key = left ?? KeyOf(first, made), Value = first.ArgsHash };
     }
 
@@ -79,7 +79,7 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
         var isNew =
             last is null
             || (first.Tool.Class == EffectClass.Pure && history.LastAct?.Number > last.Number)
-            || (WasRefused(first, last.Request) && FailuresInARow(first, made) < MaxFailures);
+            || (WasRefused(first, last.Request.Key!) && FailuresInARow(first, made) < MaxFailures);
         return request with { Key = KeyOf(first, isNew ? made : made - 1), Value = first.ArgsHash };
     }
 
@@ -102,22 +102,21 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
     private int Count(EffectIntent first)
     {
         var id = first.Key + first.ArgsHash;
-        var count = repetitions.GetValueOrDefault(id);
-        while (history.Find(KeyOf(first, count)) is not null)
-        {
-            count++;
-        }
-
-        return repetitions[id] = count;
+        return repetitions[id] = history.FirstUnused(repetitions.GetValueOrDefault(id), repetition => KeyOf(first, repetition));
     }
 
-    private bool WasRefused(EffectIntent first, Request last) =>
-        first.Rules is { RepeatsRefusal: true } && session.Find(last.Key!) is { Status: EffectStatus.Failed };
+    private bool HadArguments(string key, string hash) =>
+        history.Past?.Names.Has(DroppedNames.OfArguments(key, hash)) is true || history.Find(key)?.Request.Value == hash;
+
+    private bool WasRefused(EffectIntent first, string last) =>
+        first.Rules is { RepeatsRefusal: true } && !session.HasSucceeded(last) && session.Find(last) is { Status: EffectStatus.Failed };
 
     private int FailuresInARow(EffectIntent first, int made) =>
         Enumerable
             .Range(1, made)
-            .Select(back => history.Find(KeyOf(first, made - back))!)
+            .Select(back => KeyOf(first, made - back))
+            .TakeWhile(key => history.Past?.Names.HasSuccess(key) is not true)
+            .Select(key => history.Find(key)!)
             .TakeWhile(state => session.Find(state.Request.Key!) is { } known && HasFailed(first, known) && !HasChangedSince(state.Number))
             .Sum(state => Math.Max(1, session.Find(state.Request.Key!)!.Failures));
 
@@ -127,10 +126,8 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
     /// <summary>Whether a wait has ended or an act may have happened since a request. Refused writes do not count, or two of them could alternate forever.</summary>
     private bool HasChangedSince(int number) =>
         history.LastWait >= number
-        || Enumerable
-            .Range(1, history.Acts.Count)
-            .Select(back => history.Acts[^back])
-            .TakeWhile(act => act.Number > number)
+        || history
+            .ActsAfter(number)
             .Any(act => act.Kind != RequestKind.Effect || session.Find(act.Key!) is not { Status: EffectStatus.Failed });
 }
 

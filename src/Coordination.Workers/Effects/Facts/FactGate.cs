@@ -128,7 +128,7 @@ internal sealed class FactGate(EffectSession session)
     {
         var flow = session.Scheduler.Current;
         recordedStops ??= session
-            .Scheduler.History.Requests.Where(state => FactVerdict.IsStop(state.Request))
+            .Scheduler.History.LoadedRequests.Where(state => FactVerdict.IsStop(state.Request))
             .ToLookup(state => (state.Request.Name, state.Request.Hash!.Split('/')[0]));
         return recordedStops[(request.Name, argsHash)]
             .FirstOrDefault(state =>

@@ -17,7 +17,7 @@ internal sealed class AllowanceGate(SessionSettings settings, StepJournal journa
     /// <summary>The shares of the step's effects, by their keys.</summary>
     private Dictionary<string, Share[]> Shares =>
         field ??= ledger
-            .Resumed.Where(JournalKind.IsAmounts)
+            .Whole.Where(JournalKind.IsAmounts)
             .GroupBy(record => record.ArgsHash!)
             .ToDictionary(group => group.Key, group => JsonSerializer.Deserialize<Share[]>(group.Last().Args)!, StringComparer.Ordinal);
 

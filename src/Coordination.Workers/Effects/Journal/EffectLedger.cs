@@ -6,7 +6,7 @@ namespace Coordination.Workers;
 /// The state of the step's effects: loaded from the journal once, and updated with each record that this attempt writes. <see cref="ClaimJournal"/>
 /// commits each record together with those buffered in <see cref="StepJournal"/>.
 /// </summary>
-internal sealed class EffectLedger(SessionSettings settings, StepJournal journal, StepFailures failures)
+internal sealed class EffectLedger(SessionSettings settings, StepJournal journal, StepFailures failures, Suspension suspension)
 {
     private readonly Lock gate = new();
     private Dictionary<string, EffectState> states = new(StringComparer.Ordinal);
@@ -14,11 +14,23 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
     /// <summary>The contract that the journal must still name for the step's clean-up; null if it has done so, or if there is no clean-up.</summary>
     private volatile string? unnotedCleanUp;
 
+    /// <summary>Whether <see cref="states"/> has the calls of the <see cref="Past"/>.</summary>
+    private volatile bool hasRecalled;
+
     /// <summary>When this process took up the step. A previous owner has stopped waiting for its calls by then.</summary>
     public DateTimeOffset BegunAt { get; private set; }
 
     /// <summary>The journal as this attempt found it.</summary>
-    public IReadOnlyList<JournalRecord> Resumed { get; private set; } = [];
+    public LoadedJournal Loaded { get; private set; } = new([]);
+
+    /// <summary>Its records. Those of the <see cref="Past"/> are missing if <see cref="PastSegments.IsDispensable"/> holds for them.</summary>
+    public IReadOnlyList<JournalRecord> Resumed => Loaded.Records;
+
+    /// <summary>All of its records, which recalls the <see cref="Past"/>.</summary>
+    public IReadOnlyList<JournalRecord> Whole => Past?.Recall() ?? Resumed;
+
+    /// <summary>The iterations of a loop that this attempt has not loaded; null if it has the whole journal.</summary>
+    public DroppedPast? Past { get; private set; }
 
     /// <summary>Knows the prompts that the journal has; null unless the agent keeps prompts.</summary>
     public PromptWriter? Prompts { get; } = settings.KeepPrompts ? new() : null;
@@ -51,9 +63,12 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
 
     /// <summary>Reads what earlier attempts, or earlier owners of this one, have written.</summary>
     /// <exception cref="SuspendSignal">Another definition started the step, or its defaults are unknown, so it needs a compatible worker.</exception>
-    public async Task ResumeAsync(CancellationToken cancellationToken)
+    public async Task ResumeAsync(bool dropsPast, CancellationToken cancellationToken)
     {
-        var records = await journal.LoadAsync(cancellationToken);
+        var loaded = dropsPast
+            ? await LoadedJournal.ReadAsync(journal, cancellationToken)
+            : new(await journal.LoadAsync(cancellationToken));
+        var records = loaded.Records;
         BegunAt = journal.Now;
         if (records.Count > 0)
         {
@@ -74,7 +89,8 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
         }
 
         await Notes.LoadAsync(records);
-        Resumed = records;
+        Loaded = loaded;
+        Past = loaded.Spans.Length == 0 ? null : new(loaded.Spans, loaded.Names, LoadWholeAsync, error => suspension.RaiseAll([error]));
         var noted = records.LastOrDefault(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.CleanUpTool });
         unnotedCleanUp = noted?.Detail == settings.CleanedUpBy ? null : settings.CleanedUpBy;
     }
@@ -82,7 +98,11 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
     /// <summary>Notes the clean-up of a step that has acted under a build without one.</summary>
     public void NoteCleanUpOfEarlierEffects()
     {
-        if (Where(PerformedEffects.MayHaveActed).Count > 0)
+        var mayHaveDroppedAct = Past?.Spans.Any(span => span.LastAct is not null) is true;
+        if (
+            unnotedCleanUp is not null
+            && (mayHaveDroppedAct ? Where(PerformedEffects.MayHaveActed) : LoadedWhere(PerformedEffects.MayHaveActed)).Count > 0
+        )
         {
             NoteCleanUp();
         }
@@ -123,6 +143,13 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
     /// <summary>The effects that fit a condition, in the order of their first calls.</summary>
     public IReadOnlyList<EffectState> Where(Func<EffectState, bool> condition)
     {
+        Recall();
+        return LoadedWhere(condition);
+    }
+
+    /// <summary>The same for a condition that no call of the <see cref="Past"/> needs to meet. Those have ended for good, and a replay skips them.</summary>
+    public IReadOnlyList<EffectState> LoadedWhere(Func<EffectState, bool> condition)
+    {
         lock (gate)
         {
             return [.. states.Values.Where(condition)];
@@ -131,6 +158,11 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
 
     public EffectState? Find(string key)
     {
+        if (Past?.Names.Has(key) is true)
+        {
+            Recall();
+        }
+
         lock (gate)
         {
             return states.GetValueOrDefault(key);
@@ -218,6 +250,28 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
         // No other writer may change the effect while this worker owns the claim.
         throw new InvalidOperationException($"The effect {intent.Tool.Id} was changed while the claim was held; its journal needs a look.");
     }
+
+    private void Recall()
+    {
+        if (Past is null || hasRecalled)
+        {
+            return;
+        }
+
+        var all = EffectHistory.Of(Whole);
+        lock (gate)
+        {
+            foreach (var (key, state) in states)
+            {
+                all[key] = state;
+            }
+
+            (states, hasRecalled) = (all, true);
+        }
+    }
+
+    private async Task<IReadOnlyList<JournalRecord>> LoadWholeAsync() =>
+        [.. (await journal.LoadAsync(CancellationToken.None)).TakeWhile(record => record.Seq <= Resumed[^1].Seq)];
 
     private void Remember(JournalRecord record)
     {

@@ -17,7 +17,7 @@ internal sealed class HistoryWriter(
     /// <summary>Larger entries get a record of their own, because the journal stores a call's large result by reference.</summary>
     private const int MaxBytesInIntent = 64 * 1024;
 
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    public static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
     {
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,
         Encoder = AgentJson.Options.Encoder,
@@ -30,12 +30,15 @@ internal sealed class HistoryWriter(
     /// <summary>Whether the record shows that its step has a history. An export has no definitions.</summary>
     public static bool HasHistory(JournalRecord record) => JournalKind.IsHistory(record) || DefinitionMarks.HasHistory(record.Definition);
 
-    public static IEnumerable<HistoryEntry> Read(IEnumerable<JournalRecord> records) =>
+    public static IEnumerable<HistoryEntry> Read(IEnumerable<JournalRecord> records) => ReadNumbered(records).Select(one => one.Entry);
+
+    /// <summary>Returns each entry with the sequence number of its record.</summary>
+    public static IEnumerable<(long Seq, HistoryEntry Entry)> ReadNumbered(IEnumerable<JournalRecord> records) =>
         // A commit with an unknown outcome can store its record twice.
         records
             .Where(JournalKind.IsHistory)
             .DistinctBy(record => (record.Attempt, record.Epoch, record.ArgsHash, Encoding.UTF8.GetString(record.Result!)))
-            .SelectMany(record => JsonSerializer.Deserialize<HistoryEntry[]>(record.Result, Json)!);
+            .SelectMany(record => JsonSerializer.Deserialize<HistoryEntry[]>(record.Result, Json)!, (record, entry) => (record.Seq, entry));
 
     public async Task<AppendResult> AppendAsync(IReadOnlyList<JournalRecord> records, EffectChange? change)
     {
@@ -74,7 +77,7 @@ internal sealed class HistoryWriter(
         last == new Completion(last.Request)
         && scheduler.History.Find(last.Request)!.Request
             is { Scope: null, Kind: RequestKind.Effect or RequestKind.Read or RequestKind.Model }
-        && scheduler.History.InScope(null).All(state => !state.Request.IsAwaited || state.Completion is not null);
+        && scheduler.History.LoadedIn(null).All(state => !state.Request.IsAwaited || state.Completion is not null);
 
     private async Task<AppendResult> AppendWithHistoryAsync(IReadOnlyList<JournalRecord> records, EffectChange? change)
     {

@@ -6,6 +6,9 @@ internal interface IEffectJournal
     /// <summary>The step's records so far.</summary>
     Task<IReadOnlyList<JournalRecord>> LoadAsync(CancellationToken cancellationToken);
 
+    /// <summary>The same, but it may leave out the records that the step's last <see cref="PastIndex"/> drops.</summary>
+    Task<IReadOnlyList<JournalRecord>> LoadRecentAsync(CancellationToken cancellationToken) => LoadAsync(cancellationToken);
+
     /// <summary>
     /// Commits records together with the change of an effect's row. Returns when it is certain that they are stored, or that they are not and why.
     /// </summary>

@@ -43,7 +43,8 @@ internal sealed class MemoryJournal(TimeProvider time, IEnumerable<JournalRecord
                 return Task.FromResult(AppendResult.Changed);
             }
 
-            records.AddRange(added);
+            var next = records is [.., var last] ? last.Seq + 1 : 1;
+            records.AddRange(added.Select((record, index) => record with { Seq = next + index }));
             if (change is { Redeems: true, Intent: { Decision: { } decision } intent })
             {
                 uses[decision.BallotId] = intent.Key;

@@ -75,13 +75,21 @@ internal sealed class RequestJournal(SessionSettings settings, StepJournal journ
 
     private List<RecordedRequest> RecordsOf(string key)
     {
-        byEffect ??= ledger
-            .Resumed.Where(JournalKind.IsRequest)
+        byEffect ??= ByEffect(ledger.Resumed);
+        if (!byEffect.TryGetValue(key, out var records))
+        {
+            byEffect[key] = records = (ledger.Past?.Names.Has(key) is true ? ByEffect(ledger.Whole).GetValueOrDefault(key) : null) ?? [];
+        }
+
+        return records;
+    }
+
+    private static Dictionary<string, List<RecordedRequest>> ByEffect(IEnumerable<JournalRecord> records) =>
+        records
+            .Where(JournalKind.IsRequest)
             .GroupBy(
                 record => record.ArgsHash!,
                 record => JsonSerializer.Deserialize<RecordedRequest>(record.Args, JsonSerializerOptions.Web)!
             )
             .ToDictionary(group => group.Key, group => group.ToList(), StringComparer.Ordinal);
-        return byEffect.TryGetValue(key, out var records) ? records : byEffect[key] = [];
-    }
 }

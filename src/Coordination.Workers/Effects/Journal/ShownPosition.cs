@@ -17,7 +17,9 @@ internal readonly record struct ShownPosition(int Stage, int Count, int After)
     /// <summary>Whether the value was shown inside the request's function, directly after the request, or anywhere after it if it is a <c>Kept</c>.</summary>
     public bool Follows(RequestState request, StepHistory history)
     {
-        for (var state = history.Find(After); state is not null; state = state.Request.Scope is { } key ? history.Find(key) : null)
+        // A dropped request follows the same reads as the checkpoint at the end of its span.
+        var after = history.Past?.SpanOf(After)?.End.Number ?? After;
+        for (var state = history.Find(after); state is not null; state = state.Request.Scope is { } key ? history.Find(key) : null)
         {
             if (state == request || state.CheckpointReads.Contains(request.Number))
             {

@@ -55,6 +55,10 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal store
 
     public Task<IReadOnlyList<JournalRecord>> LoadAsync(CancellationToken cancellationToken) => journal.LoadAsync(cancellationToken);
 
+    /// <inheritdoc cref="IEffectJournal.LoadRecentAsync"/>
+    public Task<IReadOnlyList<JournalRecord>> LoadRecentAsync(CancellationToken cancellationToken) =>
+        journal.LoadRecentAsync(cancellationToken);
+
     /// <inheritdoc cref="IEffectJournal.ReadAsync"/>
     public Task<byte[]?> ReadAsync(BodyReference result) => journal.ReadAsync(result);
 

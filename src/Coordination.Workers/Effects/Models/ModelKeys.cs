@@ -33,7 +33,7 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
             lock (gate)
             {
                 return ledger
-                    .Where(call => call.Status == EffectStatus.Succeeded && JournalKind.IsModelCall(call.Tool))
+                    .LoadedWhere(call => call.Status == EffectStatus.Succeeded && JournalKind.IsModelCall(call.Tool))
                     .Any(call => IsUnused(call.Key));
             }
         }
@@ -68,12 +68,7 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
         lock (gate)
         {
             var records = InOrder(hash)
-                .FindAll(call =>
-                    !taken.Contains(call.Key)
-                    && only?.Invoke(call) is not false
-                    && to.Exists(one => IsSameModel(call, one))
-                    && IsSameScope(call)
-                );
+                .FindAll(call => only?.Invoke(call) is not false && to.Exists(one => IsSameModel(call, one)) && IsSameScope(call));
             var found =
                 records.Find(call =>
                     !unanswered.ContainsKey(call.Key) && to.Exists(one => IsSameModel(call, one) && IsSameEndpoint(call, one))
@@ -122,6 +117,15 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
         }
     }
 
+    /// <summary>Notes the calls that a checkpoint has skipped. No replay asks for their answers, so they are not unused.</summary>
+    public void Skip(IEnumerable<string> keys)
+    {
+        lock (gate)
+        {
+            reserved.ExceptWith(keys);
+        }
+    }
+
     /// <summary>Frees the key of a call that has ended without a response.</summary>
     public void Release(ModelKey key, ModelAddress to)
     {
@@ -134,16 +138,26 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
 
     private bool IsUnused(string key) => !taken.Contains(key) || reserved.Contains(key);
 
-    private IEnumerable<string> Keys(string hash) => Enumerable.Range(1, int.MaxValue - 1).Select(ordinal => keyOf(hash, ordinal));
+    /// <summary>Passes over the keys of dropped calls, which are taken.</summary>
+    private IEnumerable<string> Keys(string hash)
+    {
+        for (var ordinal = 1; ; ordinal++)
+        {
+            ordinal = ledger.Past?.Names.NextAbsent(ordinal, one => keyOf(hash, one)) ?? ordinal;
+            yield return keyOf(hash, ordinal);
+        }
+    }
 
     /// <summary>A replay skips finished effects, so a call must not take the record of an equal call inside another effect.</summary>
     private static bool IsSameScope(EffectState call) =>
         ModelAddress.In(call.Args) is not { IsLegacy: false } || call.IntentDetail == NestedEffects.Detail(note: null, EffectScope.Current);
 
+    /// <summary>Returns the calls of a prompt that are not taken, by their ordinals.</summary>
     private List<EffectState> InOrder(string hash)
     {
-        var count = ledger.Where(call => call.ArgsHash == hash && JournalKind.IsModelCall(call.Tool)).Count;
-        return [.. Keys(hash).Take(count + MaxGap).Select(ledger.Find).OfType<EffectState>().Take(count)];
+        var calls = ledger.LoadedWhere(call => call.ArgsHash == hash && JournalKind.IsModelCall(call.Tool));
+        var free = calls.Where(call => !taken.Contains(call.Key)).ToDictionary(call => call.Key, StringComparer.Ordinal);
+        return [.. Keys(hash).Take(calls.Count + MaxGap).Select(free.GetValueOrDefault).OfType<EffectState>().Take(free.Count)];
     }
 
     // The first release recorded no address.

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
@@ -6,11 +5,7 @@ namespace Coordination.Workers;
 /// <summary>A checkpoint is a position in the history: the flow that reads it continues there, and parallel flows replay as usual.</summary>
 internal class CheckpointHistory(EffectSession session, StepScheduler scheduler, StepJournal journal, ILogger logger) : ICheckpointStore
 {
-    /// <summary>The stored values, by the number of the request that saved them.</summary>
-    private readonly Dictionary<int, byte[]> stored = session
-        .Resumed.Where(JournalKind.IsCheckpoint)
-        .GroupBy(record => int.Parse(record.ArgsHash!, CultureInfo.InvariantCulture))
-        .ToDictionary(records => records.Key, records => records.Last().Result!);
+    private readonly CheckpointValues stored = new(session.Resumed, journal);
 
     /// <summary>The values that this execution has read or saved.</summary>
     private readonly Dictionary<string, byte[]?> current = new(StringComparer.Ordinal);
@@ -26,6 +21,8 @@ internal class CheckpointHistory(EffectSession session, StepScheduler scheduler,
 
     /// <summary>For each name, a test of whether the conversation's history has changed since the agent read it.</summary>
     private readonly Dictionary<string, Func<bool>> messageWatches = new(StringComparer.Ordinal);
+
+    public Task PreloadAsync() => stored.PreloadLastAsync();
 
     public Task KeepAsync(string name, JournalRecord record)
     {
@@ -53,6 +50,11 @@ internal class CheckpointHistory(EffectSession session, StepScheduler scheduler,
                         await journal.AppendAsync(record with { ArgsHash = $"{call.Request.Number}" });
                     }
 
+                    if (call.Recorded is null && scope == scheduler.Root && WasRead(scope, name))
+                    {
+                        await session.IndexPastAsync(call.Request.Number);
+                    }
+
                     lock (scheduler.Gate)
                     {
                         if (call.IsKnown)
@@ -63,7 +65,8 @@ internal class CheckpointHistory(EffectSession session, StepScheduler scheduler,
                         }
 
                         used.TryAdd((scope, name), null);
-                        return current[name] = stored[call.Request.Number] = record.Result!;
+                        stored.Add(call.Request, record.Result!);
+                        return current[name] = record.Result!;
                     }
                 },
                 CancellationToken.None
@@ -89,17 +92,21 @@ internal class CheckpointHistory(EffectSession session, StepScheduler scheduler,
                 messageWatches[name] = watch(false);
             }
 
-            var checkpoint = scheduler
-                .History.Named(RequestKind.Checkpoint, name)
-                .Reverse()
-                .FirstOrDefault(one => CanContinueAt(one, read, flow.Scope));
-            passedOver.UnionWith(
-                scheduler.History.Named(RequestKind.Checkpoint, name).Where(one => one.Number > (checkpoint?.Number ?? 0))
-            );
+            var named = scheduler.History.LoadedNamed(RequestKind.Checkpoint, name);
+            var checkpoint = named.Reverse().FirstOrDefault(one => CanContinueAt(one, read, flow.Scope));
+            var number = checkpoint?.Number ?? 0;
+            if (session.Past?.Spans.Any(span => span.End.Number > number && span.Names.Contains(name, StringComparer.Ordinal)) is true)
+            {
+                // The flow may have to continue at a dropped checkpoint.
+                throw session.ReplayWithPast();
+            }
+
+            passedOver.UnionWith(named.Where(one => one.Number > number));
             if (checkpoint is not null && checkpoint.Request.Scope == flow.Scope.Key)
             {
                 var skipped = flow.Scope.Replay.Skip(read, checkpoint);
                 session.Repeated.Skip(skipped, checkpoint.Number);
+                session.ModelKeys.Skip(skipped.Where(one => one.Request.Kind == RequestKind.Model).Select(one => one.Request.Key!));
                 if (!passedOver.Any(one => one.Request.Name == name))
                 {
                     skippedTo.Add((flow.Scope, name));
@@ -112,7 +119,16 @@ internal class CheckpointHistory(EffectSession session, StepScheduler scheduler,
                 }
             }
 
-            return current[name] = checkpoint is null ? null : stored[checkpoint.Number];
+            return current[name] = stored.Find(number);
+        }
+    }
+
+    /// <summary>Whether the scope has read the name before it saved it. Otherwise no replay skips to its checkpoints.</summary>
+    private bool WasRead(ScopeScheduler scope, string name)
+    {
+        lock (scheduler.Gate)
+        {
+            return used.GetValueOrDefault((scope, name)) is not null;
         }
     }
 
@@ -139,7 +155,7 @@ internal class CheckpointHistory(EffectSession session, StepScheduler scheduler,
     {
         lock (scheduler.Gate)
         {
-            if (!stored.TryGetValue(call.Request.Number, out var before) || before.AsSpan().SequenceEqual(record.Result))
+            if (stored.Find(call.Request.Number) is not { } before || before.AsSpan().SequenceEqual(record.Result))
             {
                 return false;
             }
@@ -150,15 +166,15 @@ internal class CheckpointHistory(EffectSession session, StepScheduler scheduler,
     }
 
     private bool CanContinueAt(RequestState checkpoint, RequestState read, ScopeScheduler scope) =>
-        stored.ContainsKey(checkpoint.Number)
-        && !checkpoint.Request.ChangesMessages
+        !checkpoint.Request.ChangesMessages
         && (
             checkpoint.IsPinned
             || (
                 !checkpoint.Request.HasOpenCalls
                 && (checkpoint.Request.Scope != scope.Key || scope.Replay.Matcher.CanSkip(read, checkpoint))
             )
-        );
+        )
+        && stored.Find(checkpoint.Number) is not null;
 
     /// <summary>Code inside a call cannot change the conversation's history.</summary>
     private bool ChangesMessages(ScopeScheduler scope, string name)

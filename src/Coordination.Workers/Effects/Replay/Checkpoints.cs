@@ -8,20 +8,38 @@ internal interface ICheckpointStore
     Task KeepAsync(string name, JournalRecord record);
 
     byte[]? Find(string name);
+
+    /// <summary>Loads the value that the agent is likely to ask for, so that <see cref="Find"/> need not block.</summary>
+    Task PreloadAsync() => Task.CompletedTask;
+}
+
+/// <summary>Writes and reads a value that has chat messages, which plain JSON does not restore.</summary>
+internal interface ICheckpointFormat
+{
+    /// <summary>Returns null for a value without messages.</summary>
+    /// <exception cref="ArgumentException">The value cannot be written.</exception>
+    byte[]? Write<T>(T value, string subject, EffectSession session);
+
+    T Read<T>(byte[] json, EffectSession session);
 }
 
 /// <summary>Named checkpoints that a step saves for its later attempts.</summary>
 internal sealed class Checkpoints(EffectSession session, StepJournal journal, ICheckpointStore store)
 {
     private const int MaxName = 100;
-    private const int MaxBytes = 64 * 1024;
 
-    public Task KeepAsync<T>(string name, T value)
+    /// <summary>A step that a release up to 0.3 has begun stores no pieces.</summary>
+    private int MaxBytes => session.Policy.HasHistory ? BodyLimits.Most : CheckpointPieces.MaxInline;
+
+    /// <inheritdoc cref="ICheckpointStore.PreloadAsync"/>
+    public Task PreloadAsync() => store.PreloadAsync();
+
+    public Task KeepAsync<T>(string name, T value, ICheckpointFormat? messages = null)
     {
         // An async method would hide the request from the caller's flow.
         try
         {
-            return store.KeepAsync(name, RecordOf(name, value));
+            return store.KeepAsync(name, RecordOf(name, value, session.Policy.HasHistory ? messages : null));
         }
         catch (Exception refused) when (refused is ArgumentException or PermanentFailure)
         {
@@ -29,18 +47,20 @@ internal sealed class Checkpoints(EffectSession session, StepJournal journal, IC
         }
     }
 
-    private JournalRecord RecordOf<T>(string name, T value)
+    private JournalRecord RecordOf<T>(string name, T value, ICheckpointFormat? messages)
     {
         if (string.IsNullOrWhiteSpace(name) || name.Length > MaxName)
         {
             throw new ArgumentException($"The name of a recorded value must be 1 to {MaxName} characters.", nameof(name));
         }
 
-        var json = StoredValue.WriteBytes(value, $"The {typeof(T).Name} of a checkpoint", session.WarnOrRefuse);
+        var subject = $"The {typeof(T).Name} of a checkpoint";
+        var json = messages?.Write(value, subject, session) ?? StoredValue.WriteBytes(value, subject, session.WarnOrRefuse);
         if (json.Length > MaxBytes)
         {
             throw new ArgumentException(
-                $"'{name}' has {json.Length:N0} bytes; {MaxBytes:N0} can be kept. Store it elsewhere and keep a reference.",
+                $"'{name}' has {json.Length:N0} bytes; {MaxBytes:N0} can be kept. Summarize or drop older messages before you save them. "
+                    + "Store files and pictures elsewhere and keep a reference.",
                 nameof(value)
             );
         }
@@ -51,6 +71,8 @@ internal sealed class Checkpoints(EffectSession session, StepJournal journal, IC
         };
     }
 
-    public T Find<T>(string name, T otherwise) =>
-        store.Find(name) is { } json ? AgentJson.Read<T>(JsonElement.Parse(json), AgentJson.Reading)! : otherwise;
+    public T Find<T>(string name, T otherwise, ICheckpointFormat? messages = null) =>
+        store.Find(name) is not { } json ? otherwise
+        : messages is not null && CheckpointPieces.HasMessages(json) ? messages.Read<T>(json, session)
+        : AgentJson.Read<T>(JsonElement.Parse(json), AgentJson.Reading)!;
 }

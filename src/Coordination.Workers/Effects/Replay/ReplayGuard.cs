@@ -182,7 +182,8 @@ internal sealed class ReplayGuard(
     {
         lock (gate)
         {
-            return ledger.Where(effect =>
+            // A step without a history drops nothing, and neither does any step drop an excused effect.
+            return ledger.LoadedWhere(effect =>
                 effect.Class != EffectClass.Pure
                 && !requested.Contains(effect.Key)
                 && excused?.Contains(effect.Key) is not false

@@ -22,7 +22,11 @@ internal sealed class UnusedAnswers(EffectSession session)
     /// <exception cref="PermanentFailure">The program has strict checks.</exception>
     public void ReportCompleted(bool hasReadAnswers)
     {
-        var unused = Find(question => IsLeftOut(question) && !(hasReadAnswers && question.Request.Tool is null));
+        var unused = Find(
+            question => IsLeftOut(question) && !(hasReadAnswers && question.Request.Tool is null),
+            // A checkpoint has skipped the dropped questions.
+            history => history.LoadedRequests
+        );
         unused.ForEach(question => session.Failures.Degraded(Describe(question), "the step's replay no longer asked for it"));
         if (unused.Count == 0)
         {
@@ -43,7 +47,7 @@ internal sealed class UnusedAnswers(EffectSession session)
     /// <summary>Warns of them when the step fails permanently. An approval is then also unused if the agent has got it and has not acted.</summary>
     public void ReportFailed()
     {
-        if (Find(question => IsLeftOut(question) || IsPending(question)) is [_, ..] unused)
+        if (Find(question => IsLeftOut(question) || IsPending(question), history => history.Requests) is [_, ..] unused)
         {
             session.Warn(Describe(unused, Failed));
         }
@@ -77,7 +81,7 @@ internal sealed class UnusedAnswers(EffectSession session)
         }
     }
 
-    private List<RequestState> Find(Func<RequestState, bool> isDropped)
+    private List<RequestState> Find(Func<RequestState, bool> isDropped, Func<StepHistory, IEnumerable<RequestState>> among)
     {
         if (!session.Policy.HasHistory || session.Scheduler.Settings.Answers.Count == 0)
         {
@@ -89,8 +93,8 @@ internal sealed class UnusedAnswers(EffectSession session)
             HashSet<RequestState> successors = [];
             return
             [
-                .. History
-                    .Requests.Where(state => state.Request.Kind == RequestKind.Question)
+                .. among(History)
+                    .Where(state => state.Request.Kind == RequestKind.Question)
                     .Where(question => AnswerTo(question) is not (JsonValueKind.Undefined or JsonValueKind.False))
                     .OrderBy(question => question.Number)
                     // Equal blocking questions share one answer.

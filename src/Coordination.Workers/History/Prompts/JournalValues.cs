@@ -51,7 +51,7 @@ internal sealed class JournalValues(StepScheduler step, RecordedResults results)
             if (
                 results.Records().Count > 0
                 && step.Current.Call is { } call
-                && History.Named(RequestKind.Model, JournalKind.ModelName).Count > 0
+                && History.LoadedNamed(RequestKind.Model, JournalKind.ModelName).Count > 0
             )
             {
                 (elsewhere[call.Request.Number], scannedAt) = ([.. values], 0);

@@ -9,8 +9,8 @@ internal sealed class StoredOutlines(StepHistory history)
     private List<(int Number, StoredPart[] Parts)> Bases =>
         field ??= [
             .. history
-                .Named(RequestKind.Model, JournalKind.ModelName)
-                .Where(state => state.Request.Outline is not null)
+                .LoadedNamed(RequestKind.Model, JournalKind.ModelName)
+                .Where(state => state.Request.Outline is not null && state.Number > history.IndexedAt)
                 .TakeLast(MaxBases)
                 .Select(state => (state.Number, PartsOf(state.Request))),
         ];
@@ -20,6 +20,7 @@ internal sealed class StoredOutlines(StepHistory history)
     /// <param name="willBeStored">False during a replay, which may still abandon the request.</param>
     public StoredOutline Add(int number, PromptOutline prompt, bool willBeStored)
     {
+        Bases.RemoveAll(one => one.Number <= history.IndexedAt);
         StoredPart[] parts = [.. prompt.Parts.Select(part => part.Stored)];
         var (index, from, to) = Bases
             .Select((one, index) => LongestRun(one.Parts, parts) is var run ? (index, run.From, run.To) : default)
