@@ -130,10 +130,10 @@ public sealed class An_agent_that_works_for_hours
         }
     }
 
-    [Fact]
-    public async Task Forgets_the_crashes_of_its_workers_once_it_reaches_a_wait_with_new_results()
+    [Theory, InlineData(4, 0), InlineData(2, 10)]
+    public async Task Forgets_the_crashes_of_its_workers_only_if_it_gets_further(int calls, int remaining)
     {
-        await using var test = await StartAsync(calls: 20, sleeps: true);
+        await using var test = await StartAsync(calls, sleeps: true);
         var run = await test.SubmitAsync("code");
         await test.AdvanceAsync(TimeSpan.Zero, Token);
         var units = test.Services.GetRequiredService<IUnitOfWorkFactory>();
@@ -150,7 +150,7 @@ public sealed class An_agent_that_works_for_hours
             row => row.Int("crashes"),
             Token
         );
-        crashes.ShouldBe([0]);
+        crashes.ShouldBe([remaining]);
     }
 
     [Theory, InlineData(30, RunInfo.Rejected), InlineData(365, RunInfo.Completed)]

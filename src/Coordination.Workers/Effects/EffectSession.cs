@@ -42,7 +42,7 @@ internal sealed partial class EffectSession
             IsOffline = settings.Offline is not null || settings.InPlaceOfCall is not null,
         };
         results = new CallResults(journal);
-        calls = new EffectCalls(settings, journal, ledger, ModelKeys, Failures, Suspension, results, Warn);
+        calls = new EffectCalls(settings, journal, ledger, ModelKeys, Failures, Suspension, results, Warn, WasRequested);
         doubts = new EffectDoubts(settings, journal, ledger, Suspension);
         replay = new ReplayGuard(settings, journal, ledger, Failures, Suspension);
         Facts = new StepFacts(this);

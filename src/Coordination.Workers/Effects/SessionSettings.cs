@@ -63,6 +63,9 @@ internal sealed record SessionSettings
     /// <summary>When this execution uses up the step's working time; null if nothing limits that, or if it was used up before.</summary>
     public DateTimeOffset? WorkEndsAt { get; init; }
 
+    /// <summary>Whether the attempt has lost more than half of the workers that it may lose.</summary>
+    public bool HasManyCrashes { get; init; }
+
     /// <summary>Returns whether the step must ask if it may go on; null if it need not.</summary>
     public Func<CancellationToken, Task<bool>>? NeedsPermissionAsync { get; init; }
 

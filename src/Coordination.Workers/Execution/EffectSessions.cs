@@ -86,6 +86,7 @@ internal sealed class EffectSessions(
                 WaitInPlace = () => StepExecutor.WaitInPlace(attempt.Agent),
                 HalfOfTimeout = claim.ClaimedAt + TimeSpan.FromMilliseconds(claim.Command.TimeoutMs / 2),
                 WorkEndsAt = workLeft > TimeSpan.Zero ? claim.ClaimedAt + workLeft : null,
+                HasManyCrashes = claim.Command is ExecuteCommand && claim.Crashes * 2 > options.MaxCrashes,
                 NeedsPermissionAsync = workLeft <= TimeSpan.Zero ? budget.LacksPeriodicBudgetAsync : null,
                 Policy = ReplayPolicies.For(attempt.Agent.Options.ChosenStrictReplay),
                 KeepModelAnswers = attempt.Agent.Options.KeepModelAnswers,

@@ -14,7 +14,8 @@ internal sealed class EffectCalls(
     StepFailures failures,
     Suspension suspension,
     CallResults results,
-    Action<string> warn
+    Action<string> warn,
+    Func<string, bool> wasRequested
 )
 {
     /// <summary>The maximum size of a tool's arguments that the journal stores, in bytes.</summary>
@@ -38,7 +39,7 @@ internal sealed class EffectCalls(
             Decisions,
             oncePer,
             allowances,
-            new RenewalGate(settings, journal, ledger),
+            new RenewalGate(settings, journal, ledger, wasRequested),
             new DeadlineGate(settings, journal, failures),
             new SlotGate(settings, journal, failures),
             new RetryBudgetGate(settings, failures),

@@ -41,10 +41,10 @@ internal sealed class EffectLedger(SessionSettings settings, StepJournal journal
     public bool HasProgressed { get; private set; }
 
     /// <summary>The last attempt in which a call has succeeded; null if the loaded records show none.</summary>
-    public int? ProgressAttempt =>
-        HasProgressed
-            ? settings.Command.Attempt
-            : Resumed.LastOrDefault(record => record.Status == EnumNames.Of(EffectStatus.Succeeded))?.Attempt;
+    public int? ProgressAttempt => HasProgressed ? settings.Command.Attempt : LastResumedSuccess?.Attempt;
+
+    /// <summary>The last success that earlier executions have recorded.</summary>
+    public JournalRecord? LastResumedSuccess => Resumed.LastOrDefault(record => record.Status == EnumNames.Of(EffectStatus.Succeeded));
 
     /// <summary>Whether any side effect of this step has an unknown outcome.</summary>
     public bool HasDoubt
