@@ -135,7 +135,7 @@ public sealed partial class What_a_team_may_do(TeamInstallation installation)
         var hash = System.Security.Cryptography.SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(string.Concat(TeamGrants.Rights(team))));
 
         (TableRights.Revision, Convert.ToHexStringLower(hash)[..12]).ShouldBe(
-            (7, "9d566574e74e"),
+            (8, "15cc6988a0ca"),
             "raise TableRights.Revision, then copy both values"
         );
     }

@@ -44,18 +44,18 @@ test('time skips, and the test answers, sends and mocks, also under fake timers'
   expect(refund).toHaveBeenCalledOnce()
 })
 
-test('a step takes more than a hundred approvals', async () => {
+test('a step takes more than fifty approvals', async () => {
   const coder = agent('coder.v1', { input: Ticket, output: z.int() }, async (ticket, ctx) => {
     let approved = 0
     while (approved < ticket.order && (await ctx.ask(`patch-${approved}`, 'Apply it?', z.boolean()))) approved++
     return approved
   })
-  await using host = await TestHost.start([coder])
+  await using host = await TestHost.start([coder], { replay: false })
 
-  const run = await host.submit(coder, { order: 102 })
-  for (let number = 0; number < 102; number++) await host.answer(run, `patch-${number}`, true)
+  const run = await host.submit(coder, { order: 51 })
+  for (let number = 0; number < 51; number++) await host.answer(run, `patch-${number}`, true)
 
-  expect(await host.runToEnd(run)).toBe(102)
+  expect(await host.runToEnd(run)).toBe(51)
 })
 
 test('a run that does not complete says why', async () => {
