@@ -56,11 +56,10 @@ export async function fetchThroughGateway(
 ): Promise<Response> {
   try {
     init.signal?.throwIfAborted()
-    const request = describe()
+    const { body, ...request } = describe()
     const scope = currentScope(start)
-    const call = new Call(scope, { ...request, ...toolsKnownTo(scope.start) }, init.signal)
-    const isStreamed = (JSON.parse(request.body) as JsonObject).stream
-    return await (isStreamed ? call.streamed('x-stainless-lang' in request.headers) : call.whole())
+    const call = new Call(scope, { ...request, ...toolsKnownTo(scope.start) }, body, init.signal)
+    return await call.response('x-stainless-lang' in request.headers)
   } catch (error) {
     if (init.signal?.aborted) throw error
     if (onRefusal && !providerRecords.has(error as object)) await onRefusal(error)
@@ -93,15 +92,16 @@ export function requestOf(input: string | URL | Request, { method = 'GET', body,
 /** One request to the gateway, with the parts of its answer that the client has not read. */
 class Call {
   readonly #parts: string[] = []
-  readonly #pending: Pending<{ body: string; requestId?: string | null }>
+  readonly #pending: Pending<{ body: string; requestId?: string | null; isStream?: boolean }>
   readonly #signal: AbortSignal | null | undefined
   #requestId: string | null | undefined
   #isClosed = false
   #wake: (() => void) | undefined
 
-  constructor(scope: Scope, request: JsonObject, signal: AbortSignal | null | undefined) {
+  constructor(scope: Scope, request: JsonObject, body: string, signal: AbortSignal | null | undefined) {
     this.#signal = signal
     this.#pending = scope.open('model', request, {
+      body,
       onPart: (text, requestId) => {
         this.#pending.hasParts = true
         this.#requestId = requestId
@@ -123,13 +123,15 @@ class Call {
     this.#pending.result.then(end, end)
   }
 
-  async whole(): Promise<Response> {
+  async response(isProviderClient: boolean): Promise<Response> {
     await this.#arrival()
-    return new Response((await this.#pending.result).body, { headers: this.#headers('application/json') })
+    if (this.#parts.length > 0) return this.#streamed(isProviderClient)
+    // An older gateway does not say what the request has asked for.
+    const { body, isStream = (JSON.parse(this.#pending.options.body!) as JsonObject).stream } = await this.#pending.result
+    return isStream ? this.#streamed(isProviderClient) : new Response(body, { headers: this.#headers('application/json') })
   }
 
-  async streamed(isProviderClient: boolean): Promise<Response> {
-    await this.#arrival()
+  #streamed(isProviderClient: boolean): Response {
     let unread = ''
     let isLast = false
     const pull = async (stream: ReadableStreamDefaultController<Uint8Array>) => {

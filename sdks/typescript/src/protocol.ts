@@ -8,6 +8,8 @@ interface ScopeMessage {
   inexact?: boolean
   /** Set if an earlier execution has run the code that the message continues. */
   isReplay?: boolean
+  /** When the gateway wants the bodies of the model calls that follow. An older gateway wants each inside its request. */
+  bodies?: 'atOnce' | 'onRequest'
 }
 
 export interface StartMessage extends ScopeMessage {
@@ -74,6 +76,7 @@ export type GatewayMessage =
   | CallMessage
   | DeliverMessage
   | { type: 'part'; scope: number; request: number; text: string; requestId?: string | null }
+  | { type: 'needsBody'; scope: number; request: number }
   | { type: 'abort'; scope: number }
   | { type: 'end'; scope: number; reason: 'finished' | 'cancelled' | 'suspended' }
   | Greeting

@@ -1,6 +1,7 @@
 // The code of one step or one call, and its requests to the gateway.
 
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { hash } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
 import timers from 'node:timers'
 import { behaviorsOf, type Behavior } from './defaults.ts'
@@ -49,11 +50,16 @@ export interface RequestOptions {
   /** Each runs in the scope of a `call` message. */
   functions?: Partial<Record<CallMessage['function'], (message: CallMessage, signal: AbortSignal) => unknown>>
   onPart?: (text: string, requestId?: string | null) => void
+  /** The HTTP body of a model call. */
+  body?: string
   /** Cancels the request, as the flow's own signal does. */
   signal?: AbortSignal
   /** The gateway answers at once, and the flow stays where it is. */
   immediate?: boolean
 }
+
+/** Sends a line, and the bytes that it announces. */
+type Write = (line: string, bytes?: Uint8Array) => void
 
 export const flows = new AsyncLocalStorage<Flow>()
 
@@ -153,10 +159,12 @@ export class Scope {
   /** The idempotency key of a call. */
   key: string | undefined
   isReplaying: boolean
+  /** What the message of the latest activation has said. */
+  bodies: DeliverMessage['bodies']
   isSuspended = false
   readonly #controller = new AbortController()
   readonly signal: AbortSignal = this.#controller.signal
-  readonly #write: (line: string) => void
+  readonly #write: Write
   #batch: string[] = []
   #lastId = 0
   #modelFailure: Error | undefined
@@ -168,7 +176,7 @@ export class Scope {
   #expectsNoCall = false
   #outcome: { value: unknown } | { error: unknown } | undefined
 
-  constructor(number: number, start: StartMessage | undefined, write: (line: string) => void) {
+  constructor(number: number, start: StartMessage | undefined, write: Write) {
     this.number = number
     this.start = start
     this.#write = write
@@ -270,17 +278,34 @@ export class Scope {
     const signals = options.signal ? [flow.signal, options.signal] : [flow.signal]
     const aborted = signals.find(signal => signal.aborted)
     if (aborted) return this.#refuse(op, aborted)
-    const pending = new Pending<T>(this, this.notify(op, { ...members, agent: speakers.getStore()?.name }), op, options, signals)
+    const id = this.notify(op, { ...this.#describe(options.body), ...members, agent: speakers.getStore()?.name })
+    const pending = new Pending<T>(this, id, op, options, signals)
     this.timers.requested(op, members)
     this.pending.set(pending.id, pending)
+    if (options.body !== undefined && this.bodies === 'atOnce' && !this.#silent) this.sendBody(id)
     if (this.has('watchesRaces')) this.races.opened(pending, this.pending.get(flow.after)?.settled === false ? 0 : flow.after)
     const read = op === 'kept' ? { request: pending, before: flow.after } : undefined
     if (!options.immediate) flows.enterWith({ ...flow, after: pending.id, read })
     return pending
   }
 
+  /** Sends the body of a request as bytes, so that neither side escapes it. */
+  sendBody(request: number): void {
+    const bytes = Buffer.from(this.pending.get(request)?.options.body ?? '')
+    this.#write(encode({ type: 'body', scope: this.number, request, bytes: bytes.length }), bytes)
+  }
+
+  /** Returns the members that stand for a body in its request. `encode` refuses a body that UTF-8 would change. */
+  #describe(body: string | undefined): JsonObject {
+    if (body === undefined || !this.bodies || !body.isWellFormed()) return { body }
+    // UTF-8 has at most three bytes for each unit of a string.
+    if (body.length > MAX_REQUEST_BYTES / 3 && Buffer.byteLength(body) > MAX_REQUEST_BYTES) throw new TooLarge(Buffer.byteLength(body))
+    return { digest: hash('sha256', body, 'base64') }
+  }
+
   /** Opens an activation with the result of one request. */
-  deliver({ request, value, error, inexact, isReplay }: DeliverMessage): void {
+  deliver({ request, value, error, inexact, isReplay, bodies }: DeliverMessage): void {
+    this.bodies = bodies
     this.isReplaying = isReplay === true
     this.#openActivation()
     const pending = this.pending.get(request)

@@ -132,8 +132,10 @@ export class Worker {
     for (const scope of this.#scopes.values()) this.#closeScope(scope)
   }
 
-  #write(line: string): void {
-    if (this.#socket?.writable) this.#socket.write(line + '\n')
+  #write(line: string, bytes?: Uint8Array): void {
+    if (!this.#socket?.writable) return
+    this.#socket.write(line + '\n')
+    if (bytes) this.#socket.write(bytes)
   }
 
   #receive(message: GatewayMessage): void {
@@ -161,13 +163,15 @@ export class Worker {
       case 'start':
         // If the agent blocks the loop, the gateway must know that this step is not one of those that wait behind it.
         this.send({ type: 'started', scope: message.scope })
-        return this.#newScope(message.scope, message).run(() => this.#agents.get(keyOf(message))!.run(message))
+        return this.#newScope(message, message).run(() => this.#agents.get(keyOf(message))!.run(message))
       case 'call':
         return this.#call(message)
       case 'deliver':
         return scope?.deliver(message)
       case 'part':
         return scope?.pending.get(message.request)?.options.onPart?.(message.text, message.requestId)
+      case 'needsBody':
+        return scope?.sendBody(message.request)
       case 'abort':
         return scope?.abort('The gateway has cancelled the call.')
       case 'end':
@@ -190,7 +194,7 @@ export class Worker {
     const parent = this.#scopes.get(message.of)
     const pending = parent?.pending.get(message.request)
     const call = pending?.options.functions?.[message.function]
-    const scope = this.#newScope(message.scope, parent?.start)
+    const scope = this.#newScope(message, parent?.start)
     scope.key = message.key
     const run = () =>
       scope.run(() => {
@@ -202,8 +206,9 @@ export class Worker {
     else run()
   }
 
-  #newScope(number: number, start: StartMessage | undefined): Scope {
-    const scope = new Scope(number, start, line => this.#write(line))
+  #newScope({ scope: number, bodies }: StartMessage | CallMessage, start: StartMessage | undefined): Scope {
+    const scope = new Scope(number, start, (line, bytes) => this.#write(line, bytes))
+    scope.bodies = bodies
     this.#scopes.set(number, scope)
     return scope
   }

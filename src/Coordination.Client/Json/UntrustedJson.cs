@@ -6,12 +6,12 @@ namespace Coordination.Client;
 /// <summary>Reads JSON that a team has written, which may have any shape. Nothing here throws.</summary>
 internal static class UntrustedJson
 {
-    private const int MaxDepth = 72;
+    public const int MaxDepth = 72;
 
     /// <summary>Returns null unless the bytes are JSON and all its strings are valid Unicode.</summary>
-    public static JsonElement? Parse(byte[]? json)
+    public static JsonElement? Parse(ReadOnlySpan<byte> json)
     {
-        if (json is null or [] || !Utf8.IsValid(json))
+        if (json.IsEmpty || !Utf8.IsValid(json))
         {
             return null;
         }
@@ -22,7 +22,7 @@ internal static class UntrustedJson
             while (reader.Read())
             {
                 // The parser accepts an escaped lone surrogate, which throws when it is read.
-                _ = reader.ValueIsEscaped ? reader.GetString() : null;
+                _ = reader.ValueIsEscaped && reader.ValueSpan.IndexOf(@"\u"u8) >= 0 ? reader.GetString() : null;
             }
 
             return JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = MaxDepth });

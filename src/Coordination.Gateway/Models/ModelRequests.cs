@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using System.Text;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Gateway;
@@ -15,6 +17,8 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
         request.Await(CallAsync(request), answer => answer);
         return true;
     }
+
+    public bool TryRecognize(RemoteRequest request) => request.Op == "model" && RecognizedCalls.TryRecognize(request);
 
     private static ClientOptions OptionsOf(RemoteRequest request)
     {
@@ -39,21 +43,25 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
     /// A framework answers some calls itself: a handoff, a call of an unknown tool, and a call of a wrapped tool with
     /// invalid arguments. A function that has run inside a call is part of that call's recorded result.
     /// </summary>
-    private static void ReportUnjournaledTools(RemoteRequest request, WireRequest wire)
+    /// <returns>The ids of the tool calls that the prompt closes; null if a tool was reported, which every replay must do again.</returns>
+    private static List<string>? ReportUnjournaledTools(RemoteRequest request, WireRequest wire)
     {
-        if (
-            !wire.Format.Generates
-            || EffectScope.Current is not null
-            || OpenToolCalls.Of(request).Unjournaled(wire.Messages()) is not [_, ..] tools
-        )
+        if (!wire.Format.Generates || EffectScope.Current is not null)
         {
-            return;
+            return [];
+        }
+
+        var (tools, answered) = OpenToolCalls.Of(request).Unjournaled(wire.Messages());
+        if (tools is [])
+        {
+            return answered;
         }
 
         var unwrapped = tools
             .Intersect(wire.Options().Tools?.Select(tool => tool.Name) ?? [])
             .Except(request.Json.Texts("wrappedTools"))
-            .Where(name => !request.Context.Session.Settings.IsPureTool(name));
+            .Where(name => !request.Context.Session.Settings.IsPureTool(name))
+            .ToList();
         foreach (var name in unwrapped.Select(name => Text.Bounded(name, 100)))
         {
             request.Context.Session.Unrecorded.Repeated(
@@ -61,12 +69,23 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
                     + $"If that is harmless, give the agent the option tools, with '{name}' as 'pure'."
             );
         }
+
+        return unwrapped is [] ? answered : null;
     }
 
-    private async Task<RecordedBody> CallAsync(RemoteRequest request)
+    private static byte[] BodyOf(RemoteRequest request) =>
+        request.Recorded is { Body.Summary: var summary }
+            ? JsonMarshal.GetRawUtf8Value(summary).ToArray()
+            : request.Body ?? Encoding.UTF8.GetBytes(request.Json.Text("body"));
+
+    private async Task<Answer> CallAsync(RemoteRequest request)
     {
         var (json, session) = (request.Json, request.Context.Session);
-        var wire = new WireRequest(WireFormat.Named(json.Text("format")), json.Text("body"));
+        var wire = new WireRequest(
+            WireFormat.Named(json.Text("format")),
+            BodyOf(request),
+            request.Execution.State(() => new KnownMessages())
+        );
         ToolContainment.RequireExempt(session, wire.ToolsOtherThan(json.Texts("guardedTools")));
         var options = OptionsOf(request);
         if (session.Defaults.JudgesOfferedTools)
@@ -85,12 +104,14 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
             wire.FunctionsWithParameters().Intersect(json.Texts("unscopedTools")),
             "Name the arguments that identify its effect in its option scope. If one effect per step is right, set its option once."
         );
-        ReportUnjournaledTools(request, wire);
+        var answered = ReportUnjournaledTools(request, wire);
         var relay = new StreamRelay(request, wire, keepsEvents: session.Defaults.HonorsClientOptions);
         var call = new WireCall(wire, options)
         {
             Schema = session.Defaults.RepairsStructuredOutput ? wire.AnswerSchema : null,
             Seen = session.Defaults.HonorsClientOptions ? relay.Seen : null,
+            Digest = request.Body is null || answered is null ? null : (RecognizedCalls.DigestOf(request), wire.Summary(answered)),
+            Recorded = request.Recorded,
         };
         Action<string> refuse = refusal => Refuse(session, refusal);
         using var model = request.Context.Model(
@@ -112,6 +133,9 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
         }
 
         OpenToolCalls.Of(request).Note(contents);
-        return body;
+        return new(body.Body, body.RequestId, wire.IsStreamed);
     }
+
+    /// <summary>The value of the request.</summary>
+    private sealed record Answer(string Body, string? RequestId, bool IsStream);
 }

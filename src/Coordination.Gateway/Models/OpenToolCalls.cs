@@ -139,9 +139,9 @@ internal sealed class OpenToolCalls(RemoteExecution execution)
 
     /// <summary>
     /// Returns the tools whose results a prompt reports, although the program has made no request since their answer
-    /// that could have been theirs. The prompt's own request is already counted.
+    /// that could have been theirs. The prompt's own request is already counted. Also returns the ids of all calls that the prompt closes.
     /// </summary>
-    public List<string> Unjournaled(IEnumerable<ChatMessage> prompt)
+    public (List<string> Tools, List<string> Answered) Unjournaled(IEnumerable<ChatMessage> prompt)
     {
         var reported = prompt
             .SelectMany(message => message.Contents)
@@ -152,7 +152,10 @@ internal sealed class OpenToolCalls(RemoteExecution execution)
             var answered = unmatchedBefore.Where(call => reported.Contains(call.Key.CallContent.CallId)).ToList();
             answered.ForEach(call => unmatchedBefore.Remove(call.Key));
             var calls = answered.Where(call => call.Value == Unmatched - 1).Select(call => call.Key.CallContent);
-            return [.. calls.Where(call => !Handoffs.Is(call, reported[call.CallId].Last())).Select(call => call.Name)];
+            return (
+                [.. calls.Where(call => !Handoffs.Is(call, reported[call.CallId].Last())).Select(call => call.Name)],
+                answered.ConvertAll(call => call.Key.CallContent.CallId)
+            );
         }
     }
 

@@ -6,7 +6,7 @@ using System.Threading.Channels;
 
 namespace Coordination.Gateway;
 
-/// <summary>One JSON value per line, in both directions of a socket.</summary>
+/// <summary>One JSON value per line, in both directions of a socket. A line of the program may announce bytes that follow it.</summary>
 internal sealed class JsonLines : IAsyncDisposable
 {
     private const int MaxLineBytes = 64 * 1024 * 1024;
@@ -61,6 +61,24 @@ internal sealed class JsonLines : IAsyncDisposable
         var line = buffer.AsSpan(start, searched + length);
         start += line.Length + 1;
         return JsonElement.Parse(line, new JsonDocumentOptions { MaxDepth = MaxDepth });
+    }
+
+    /// <summary>Returns the bytes that follow the last line, which has announced them.</summary>
+    /// <exception cref="JsonException">They are too many.</exception>
+    /// <exception cref="EndOfStreamException">The stream has ended before them.</exception>
+    public async Task<byte[]> ReadBytesAsync(int count)
+    {
+        if (count is < 0 or > MaxLineBytes)
+        {
+            throw new JsonException($"A body must have at most {MaxLineBytes:N0} bytes.");
+        }
+
+        var bytes = GC.AllocateUninitializedArray<byte>(count);
+        var buffered = Math.Min(count, end - start);
+        buffer.AsSpan(start, buffered).CopyTo(bytes);
+        start += buffered;
+        await stream.ReadExactlyAsync(bytes.AsMemory(buffered));
+        return bytes;
     }
 
     /// <summary>Sends what is queued, and closes the socket.</summary>

@@ -18,7 +18,7 @@ internal sealed class ProgramConnection : IAsyncDisposable
 
     private readonly JsonLines lines;
     private readonly Action? lost;
-    private readonly ConcurrentDictionary<long, Action<JsonElement>> scopes = new();
+    private readonly ConcurrentDictionary<long, (Action<JsonElement> Batch, Action<int, byte[]>? Body)> scopes = new();
     private readonly TaskCompletionSource draining = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock greeting = new();
     private readonly ProcessTree? process;
@@ -158,12 +158,12 @@ internal sealed class ProgramConnection : IAsyncDisposable
     /// <inheritdoc cref="JsonLines.Send"/>
     public void Send(JsonObject message) => lines.Send(message);
 
-    /// <summary>Returns the number of a new scope, whose batches go to <paramref name="receive"/> until <see cref="Forget"/>.</summary>
-    public long Open(Action<JsonElement> receive)
+    /// <summary>Returns the number of a new scope, whose batches and whose requests' bodies go to these actions until <see cref="Forget"/>.</summary>
+    public long Open(Action<JsonElement> takeBatch, Action<int, byte[]> takeBody)
     {
         Welcome();
         var scope = Interlocked.Increment(ref lastScope);
-        scopes[scope] = receive;
+        scopes[scope] = (takeBatch, takeBody);
         return scope;
     }
 
@@ -194,7 +194,19 @@ internal sealed class ProgramConnection : IAsyncDisposable
     private void CallNothing(TaskCompletionSource answered)
     {
         var scope = Interlocked.Increment(ref lastScope);
-        scopes[scope] = _ =>
+        scopes[scope] = (End, null);
+        Send(
+            new JsonObject
+            {
+                ["type"] = "call",
+                ["scope"] = scope,
+                ["of"] = 0,
+                ["request"] = 0,
+                ["function"] = "call",
+            }
+        );
+
+        void End(JsonElement batch)
         {
             Forget(scope);
             Send(
@@ -206,17 +218,7 @@ internal sealed class ProgramConnection : IAsyncDisposable
                 }
             );
             answered.SetResult();
-        };
-        Send(
-            new JsonObject
-            {
-                ["type"] = "call",
-                ["scope"] = scope,
-                ["of"] = 0,
-                ["request"] = 0,
-                ["function"] = "call",
-            }
-        );
+        }
     }
 
     /// <summary>Treats the program as crashed, unless the connection is already closed.</summary>
@@ -262,7 +264,15 @@ internal sealed class ProgramConnection : IAsyncDisposable
         {
             while (await lines.ReadAsync(CancellationToken.None) is { } message)
             {
-                Dispatch(message);
+                if (message.Text("type") == "body")
+                {
+                    var body = await lines.ReadBytesAsync(message.Count("bytes") ?? 0);
+                    scopes.GetValueOrDefault(message.Number("scope") ?? 0).Body?.Invoke(message.Count("request") ?? 0, body);
+                }
+                else
+                {
+                    Dispatch(message);
+                }
             }
 
             Lose("The program has closed its connection.");
@@ -279,7 +289,7 @@ internal sealed class ProgramConnection : IAsyncDisposable
         {
             case "batch":
                 Unstarted.Remove(message.Number("scope") ?? 0);
-                scopes.GetValueOrDefault(message.Number("scope") ?? 0)?.Invoke(message);
+                scopes.GetValueOrDefault(message.Number("scope") ?? 0).Batch?.Invoke(message);
                 break;
             case "started":
                 Unstarted.Remove(message.Number("scope") ?? 0);

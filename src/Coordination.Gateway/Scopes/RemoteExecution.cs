@@ -10,6 +10,9 @@ internal interface IRequestHandler
     /// <summary>Makes the request, if it knows its kind. It runs as the agent's code, in the request's flow. An exception fails the scope.</summary>
     bool TryMake(RemoteRequest request);
 
+    /// <summary>Whether it can make the request without its body, because the history has it. It runs in the request's flow, just before <see cref="TryMake"/>.</summary>
+    bool TryRecognize(RemoteRequest request) => false;
+
     /// <summary>Adds members to the message that starts an execution.</summary>
     void Describe(RemoteExecution execution, JsonObject start) { }
 }

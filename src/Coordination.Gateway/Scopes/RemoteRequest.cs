@@ -27,6 +27,12 @@ internal sealed class RemoteRequest(RemoteScope scope, JsonElement json, Cancell
     /// <summary>The flow of the requests after this one. By default it is the one that the handler leaves.</summary>
     public ExecutionContext? Flow { get; set; }
 
+    /// <summary>The body that the program has sent beside the request, which names only its <c>digest</c>.</summary>
+    public byte[]? Body { get; set; }
+
+    /// <summary>The recorded request that stands for the body.</summary>
+    public Request? Recorded { get; set; }
+
     /// <summary>Whether the request only limits other requests.</summary>
     public bool IsTimeLimit { get; set; }
 

@@ -34,6 +34,7 @@ internal sealed class RemoteScope
     private readonly Queue<Activation> activations = new();
     private readonly CancellationTokenSource returned = new();
     private readonly ClosingStreams streams;
+    private readonly SentBodies bodies = new();
 
     /// <summary>Only a step with older defaults gets this far with a backoff.</summary>
     private EffectFailure? backoff;
@@ -49,7 +50,7 @@ internal sealed class RemoteScope
         scheduler = execution.Context.Session.Scheduler.Current is { Call: null } flow ? flow.Scope : null;
         queue = new SerialQueue(Fail);
         streams = new ClosingStreams(execution.Context.Session, open);
-        Id = execution.Program.Open(batch => queue.Post(() => Receive(batch)));
+        Id = execution.Program.Open(batch => queue.PostAwaited(() => ReceiveAsync(batch)), bodies.Add);
     }
 
     public long Id { get; }
@@ -146,6 +147,8 @@ internal sealed class RemoteScope
             activation.Message["isReplay"] = true;
         }
 
+        activation.Message["bodies"] =
+            scheduler is { Replay.IsOver: false } && RecordedBodies.MayRecognize(scheduler.Step) ? "onRequest" : "atOnce";
         activations.Enqueue(activation);
         if (activations.Count == 1)
         {
@@ -153,7 +156,7 @@ internal sealed class RemoteScope
         }
     }
 
-    private void Receive(JsonElement batch)
+    private async Task ReceiveAsync(JsonElement batch)
     {
         if (reason is not null)
         {
@@ -176,6 +179,13 @@ internal sealed class RemoteScope
                 // A request of another flow may follow a real timer that has happened to fire during this activation.
                 var isPrompt = request.After == activation?.After || made.Contains(request.After);
                 made.Add(request.Id);
+                if (request.Json.Member("digest") is not null && (bodies.Has(request) || !IsRecognized(request)))
+                {
+                    // The scope stays held and its queue waits, so the requests keep their order and their activation.
+                    using var over = CancellationTokenSource.CreateLinkedTokenSource(Execution.Program.Ended, isCall ? default : stop);
+                    request.Body = await bodies.TakeAsync(request, over.Token);
+                }
+
                 Make(request, isPrompt ? hold : null);
             }
 
@@ -206,9 +216,18 @@ internal sealed class RemoteScope
     private static ArgumentException OutOfOrder(RemoteRequest request) =>
         new($"Request {request.Id} must have a higher id than the last one, and follow an earlier request.", nameof(request));
 
+    private ExecutionContext FlowOf(RemoteRequest request) => flows.GetValueOrDefault(request.After) ?? throw OutOfOrder(request);
+
+    private bool IsRecognized(RemoteRequest request)
+    {
+        var isRecognized = false;
+        ExecutionContext.Run(FlowOf(request), _ => isRecognized = Execution.Handlers.Any(handler => handler.TryRecognize(request)), null);
+        return isRecognized;
+    }
+
     private void Make(RemoteRequest request, ScopeScheduler.ActivationHold? activation)
     {
-        var flow = flows.GetValueOrDefault(request.After) ?? throw OutOfOrder(request);
+        var flow = FlowOf(request);
         Execution.NoteRequest(request.Op);
         if (activation is null)
         {

@@ -4,10 +4,18 @@ namespace Coordination.Gateway;
 internal sealed class SerialQueue(Action<Exception> failed) : IThreadPoolWorkItem
 {
     private readonly Lock gate = new();
-    private readonly Queue<Action> actions = new();
+    private readonly Queue<Func<Task>> actions = new();
     private bool isRunning;
 
-    public void Post(Action action)
+    public void Post(Action action) =>
+        PostAwaited(() =>
+        {
+            action();
+            return Task.CompletedTask;
+        });
+
+    /// <summary>The next action starts when the task of this one has ended.</summary>
+    public void PostAwaited(Func<Task> action)
     {
         lock (gate)
         {
@@ -19,13 +27,15 @@ internal sealed class SerialQueue(Action<Exception> failed) : IThreadPoolWorkIte
         }
     }
 
-    void IThreadPoolWorkItem.Execute()
+    void IThreadPoolWorkItem.Execute() => _ = RunAsync();
+
+    private async Task RunAsync()
     {
         while (Next() is { } action)
         {
             try
             {
-                action();
+                await action();
             }
             catch (Exception error)
             {
@@ -34,7 +44,7 @@ internal sealed class SerialQueue(Action<Exception> failed) : IThreadPoolWorkIte
         }
     }
 
-    private Action? Next()
+    private Func<Task>? Next()
     {
         lock (gate)
         {

@@ -43,7 +43,7 @@ internal sealed class ProviderExchange(ModelServer server, ClientOptions options
     public Exception? Break { get; private set; }
 
     /// <exception cref="ProviderException">The provider has refused the request.</exception>
-    public async Task SendAsync(HttpClient http, WireFormat format, string body)
+    public async Task SendAsync(HttpClient http, WireFormat format, byte[] body)
     {
         using var message = MessageFor(format, body);
         try
@@ -219,7 +219,7 @@ internal sealed class ProviderExchange(ModelServer server, ClientOptions options
             .OrderByDescending(secret => secret.Length)
             .Aggregate(text, (said, secret) => said.Replace(secret, "[key]", StringComparison.Ordinal));
 
-    private HttpRequestMessage MessageFor(WireFormat format, string body)
+    private HttpRequestMessage MessageFor(WireFormat format, byte[] body)
     {
         var query = string.Join(
             '&',
@@ -227,7 +227,7 @@ internal sealed class ProviderExchange(ModelServer server, ClientOptions options
         );
         var message = new HttpRequestMessage(HttpMethod.Post, $"{server.Url.AbsoluteUri.TrimEnd('/')}/{format.Path}?{query}".TrimEnd('?'))
         {
-            Content = new StringContent(body, new MediaTypeHeaderValue("application/json")),
+            Content = new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } },
         };
         var keyHeader = server.KeyHeader ?? (format.IsAnthropic ? "x-api-key" : "authorization");
         (string Name, string? Value)[] headers =

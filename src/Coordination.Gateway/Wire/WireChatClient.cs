@@ -18,6 +18,12 @@ internal sealed record WireCall(WireRequest Request, ClientOptions Options)
 
     /// <inheritdoc cref="ForwardedCall.Seen"/>
     public Func<string?>? Seen { get; init; }
+
+    /// <inheritdoc cref="ForwardedCall.Digest"/>
+    public (string Value, JsonElement Summary)? Digest { get; init; }
+
+    /// <inheritdoc cref="ForwardedCall.Recorded"/>
+    public Request? Recorded { get; init; }
 }
 
 /// <summary>
@@ -55,6 +61,11 @@ internal sealed class WireChatClient(HttpClient http, ModelServer server, WireCa
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
+        if (call.Recorded is not null)
+        {
+            throw new PermanentFailure("A replay has recognized a model call whose answer the journal does not have.");
+        }
+
         call.CheckOptions?.Invoke();
         using var exchange = await OpenAsync(
             options?.ModelId,
@@ -77,11 +88,13 @@ internal sealed class WireChatClient(HttpClient http, ModelServer server, WireCa
     public object? GetService(Type serviceType, object? serviceKey = null) =>
         serviceType == typeof(ChatClientMetadata) ? new ChatClientMetadata(Request.Format.Provider, server.Url, model)
         : serviceType == typeof(ForwardedCall)
-            ? new ForwardedCall(Request.Format.Operation, Request.SizeOf, Request.Split)
+            ? new ForwardedCall(Request.Format.Operation, Request.SizeOf, Request.OutlineOf)
             {
                 IsFree = Request.Format.CountsTokens,
                 Timeout = server.Timeout,
                 Seen = call.Seen,
+                Digest = call.Digest,
+                Recorded = call.Recorded,
             }
         : null;
 

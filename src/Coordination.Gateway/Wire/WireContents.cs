@@ -10,18 +10,13 @@ namespace Coordination.Gateway;
 /// </summary>
 internal static class WireContents
 {
-    public static List<ChatMessage> MessagesOf(JsonElement input)
+    public static List<ChatMessage> MessagesOf(IEnumerable<WireMessage> items)
     {
-        if (input.AsString() is { } text)
-        {
-            return [new(ChatRole.User, text)];
-        }
-
         List<ChatMessage> messages = [];
-        foreach (var item in input.AsItems())
+        foreach (var item in items)
         {
-            List<AIContent> contents = [.. OfItem(item)];
-            var role = contents is [FunctionResultContent, ..] ? ChatRole.Tool : RoleOf(item.At("role").AsString());
+            List<AIContent> contents = [.. item.Contents];
+            var role = contents is [FunctionResultContent, ..] ? ChatRole.Tool : RoleOf(item.Json.At("role").AsString());
             // The Responses format splits one answer into several items.
             if (role == ChatRole.Assistant && messages is [.., var last] && last.Role == role)
             {

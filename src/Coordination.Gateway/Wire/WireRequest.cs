@@ -1,6 +1,8 @@
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Coordination.Contracts;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Gateway;
@@ -21,20 +23,30 @@ internal sealed class WireRequest
         "prompt",
     ];
 
+    private readonly byte[] bytes;
+
+    /// <summary>Null unless the prompt is a list of messages.</summary>
+    private readonly ListPlace? list;
+
+    /// <summary>The request. If it has a list of messages, that list is empty here.</summary>
     private readonly JsonElement body;
+    private readonly WireMessage[] items;
 
     /// <exception cref="ArgumentException">The gateway cannot journal such a request.</exception>
-    public WireRequest(WireFormat format, string json)
+    public WireRequest(WireFormat format, byte[] json, KnownMessages known)
     {
-        Format = format;
-        body = UntrustedJson.Parse(Encoding.UTF8.GetBytes(json)) is { ValueKind: JsonValueKind.Object } parsed
-            ? parsed
-            : throw new ArgumentException(
-                json.Contains("\\ud", StringComparison.OrdinalIgnoreCase)
-                    ? "The body of a model call has half of a surrogate pair, as after cutting a text inside an emoji. Providers refuse that. Use toWellFormed()."
-                    : "The body of a model call must be a JSON object.",
-                nameof(json)
-            );
+        (Format, bytes) = (format, json);
+        list = format == WireFormat.Embeddings ? null : ListPlace.In(json, format.PromptMember);
+        (body, items) =
+            UntrustedJson.Parse(list?.Replace(json, []) ?? json) is { ValueKind: JsonValueKind.Object } frame
+            && known.Read(json, list?.Items ?? []) is { } messages
+                ? (frame, messages)
+                : throw new ArgumentException(
+                    Encoding.UTF8.GetString(json).Contains("\\ud", StringComparison.OrdinalIgnoreCase)
+                        ? "The body of a model call has half of a surrogate pair, as after cutting a text inside an emoji. Providers refuse that. Use toWellFormed()."
+                        : "The body of a model call must be a JSON object.",
+                    nameof(json)
+                );
         if (body.At("background").ValueKind == JsonValueKind.True)
         {
             throw new ArgumentException("A background response has no cost when its call ends. Remove 'background'.", nameof(json));
@@ -67,34 +79,54 @@ internal sealed class WireRequest
     public bool AddsUsage =>
         Format == WireFormat.Chat && IsStreamed && body.At("stream_options").At("include_usage").ValueKind != JsonValueKind.True;
 
+    /// <summary>The hash of the whole request in its canonical form.</summary>
+    private string Hash => field ??= HashOf(CanonicalJson.Of(body));
+
     public List<ChatMessage> Messages() =>
-        Format == WireFormat.Embeddings && body.At("input") is { ValueKind: JsonValueKind.Array } inputs
-            ? [new(ChatRole.User, [.. inputs.AsItems().Select(input => new TextContent($"{input}"))])]
-            : WireContents.MessagesOf(body.At(Format.PromptMember));
+        body.At(Format.PromptMember) switch
+        {
+            { ValueKind: JsonValueKind.Array } inputs when Format == WireFormat.Embeddings =>
+            [
+                new(ChatRole.User, [.. inputs.AsItems().Select(input => new TextContent($"{input}"))]),
+            ],
+            { ValueKind: JsonValueKind.String } text => [new(ChatRole.User, text.GetString())],
+            _ => WireContents.MessagesOf(items),
+        };
 
     /// <summary>Returns the rejected answer and the repair prompt that the engine has added to <see cref="Messages"/>, if any.</summary>
     public List<ChatMessage> RepairIn(IEnumerable<ChatMessage> prompt) =>
         AnswerSchema is null ? [] : [.. prompt.Skip(Messages().Count).Where(message => !string.IsNullOrWhiteSpace(message.Text))];
 
     /// <inheritdoc cref="ForwardedCall.PromptBytes"/>
-    public long SizeOf(IList<ChatMessage> prompt) => Format.CountsTokens ? 0 : BodySize.Of(body) + RepairIn(prompt).Sum(PromptSize.Of);
+    public long SizeOf(IList<ChatMessage> prompt) =>
+        Format.CountsTokens ? 0 : BodySize.Of(body) + items.Sum(item => item.Size) + RepairIn(prompt).Sum(PromptSize.Of);
 
-    /// <inheritdoc cref="ForwardedCall.Split"/>
-    public (JsonObject Frame, JsonElement[] Messages) Split(IList<ChatMessage> prompt)
+    /// <inheritdoc cref="ForwardedCall.Outline"/>
+    public PromptOutline OutlineOf(IList<ChatMessage> prompt)
     {
         var frame = JsonObject.Create(body)!;
         frame[Format.PromptMember] = Format.Path;
         var given = body.At(Format.PromptMember);
-        var messages =
-            given.ValueKind == JsonValueKind.Array
-                ? given.AsItems()
-                :
-                [
-                    JsonSerializer.SerializeToElement(
-                        new { role = "user", content = given.ValueKind != JsonValueKind.Undefined ? (JsonElement?)given : null }
-                    ),
-                ];
-        return (frame, [.. messages, .. RepairIn(prompt).Select(message => JsonSerializer.SerializeToElement(MessageOf(message)))]);
+        var content = given.ValueKind != JsonValueKind.Undefined ? (JsonElement?)given : null;
+        var messages = list is null ? [PartOf(new { role = "user", content })] : items.Select(item => item.Outline);
+        return PromptOutline.Of(frame, messages.Concat(RepairIn(prompt).Select(message => PartOf(MessageOf(message)))));
+
+        static OutlinePart PartOf(object message) => OutlinePart.OfMessage(JsonSerializer.SerializeToElement(message));
+    }
+
+    /// <inheritdoc cref="BodyDigest.Summary"/>
+    /// <param name="answered">The ids of the tool calls whose results only this prompt has reported to the gateway.</param>
+    public JsonElement Summary(List<string> answered)
+    {
+        Dictionary<string, object?> members = new()
+        {
+            ["model"] = body.At("model").AsString(),
+            ["stream"] = IsStreamed ? true : null,
+            ["previous_response_id"] = IsContinuation ? "" : null,
+            ["response_format"] = AnswerSchema is null ? null : new { type = "json_object" },
+            [Format.PromptMember] = answered is [] ? null : answered.ConvertAll(id => new { role = "tool", tool_call_id = id }),
+        };
+        return JsonSerializer.SerializeToElement(members.Where(member => member.Value is not null).ToDictionary());
     }
 
     public ChatOptions Options()
@@ -117,7 +149,7 @@ internal sealed class WireRequest
                 ? ChatResponseFormat.ForJsonSchema(schema)
                 : null,
             // The journal's key ignores additional properties. This is how it covers the members that are not read here.
-            StopSequences = [CanonicalForms.Hashes(body)[0] + (Format.Generates ? "" : Format.Path)],
+            StopSequences = [Hash + (Format.Generates ? "" : Format.Path)],
         };
     }
 
@@ -138,11 +170,11 @@ internal sealed class WireRequest
     public IEnumerable<string> FunctionsWithParameters() => Format.Generates ? OfferedFunctions.WithParameters(body) : [];
 
     /// <summary>Returns the body for a model, which may be a fallback.</summary>
-    public string BodyFor(string? model, List<ChatMessage> repair, bool addsUsage)
+    public byte[] BodyFor(string? model, List<ChatMessage> repair, bool addsUsage)
     {
         if (!addsUsage && repair is [] && model == body.At("model").AsString())
         {
-            return body.GetRawText();
+            return bytes;
         }
 
         var sent = JsonObject.Create(body)!;
@@ -155,14 +187,18 @@ internal sealed class WireRequest
 
         if (repair is not [])
         {
-            var given = body.At(Format.PromptMember);
-            var earlier = given.AsString() is { } text
-                ? [MessageOf(new(ChatRole.User, text))]
-                : given.AsItems().Select(item => JsonSerializer.SerializeToNode(item));
-            sent[Format.PromptMember] = new JsonArray([.. earlier, .. repair.Select(MessageOf)]);
+            List<ChatMessage> earlier = body.At(Format.PromptMember).AsString() is { } text ? [new(ChatRole.User, text), .. repair] : repair;
+            sent[Format.PromptMember] = new JsonArray([.. earlier.Select(MessageOf)]);
         }
 
-        return sent.ToJsonString();
+        var frame = JsonSerializer.SerializeToUtf8Bytes(sent);
+        if (items is [])
+        {
+            return frame;
+        }
+
+        var added = ListPlace.In(frame, Format.PromptMember)!;
+        return added.Replace(frame, [.. bytes.AsSpan(list!.Inside), .. repair is [] ? ""u8 : ","u8, .. frame.AsSpan(added.Inside)]);
     }
 
     /// <summary>All three formats accept this form.</summary>
@@ -180,6 +216,21 @@ internal sealed class WireRequest
 
     private static JsonElement First(params JsonElement[] candidates) =>
         Array.Find(candidates, one => one.ValueKind == JsonValueKind.Object);
+
+    private string HashOf(byte[] frame)
+    {
+        var at = list is null ? 0 : ListPlace.In(frame, Format.PromptMember)!.Inside.Start.Value;
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        hash.AppendData(frame.AsSpan(..at));
+        foreach (var (index, item) in items.Index())
+        {
+            hash.AppendData(index == 0 ? ""u8 : ","u8);
+            hash.AppendData(item.Canonical);
+        }
+
+        hash.AppendData(frame.AsSpan(at..));
+        return Convert.ToHexStringLower(hash.GetHashAndReset());
+    }
 
     private JsonElement SchemaOfAnswer() =>
         First(body.At("response_format").At("json_schema"), body.At("text").At("format"), body.At("output_config").At("format"))

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Coordination.Contracts.V1;
@@ -92,6 +93,9 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
     /// <summary>What the history keeps of <see cref="Prompt"/>.</summary>
     public StoredOutline? Outline { get; init; }
 
+    /// <summary>Lets a replay recognize the model call of a gateway's program without its body.</summary>
+    public BodyDigest? Body { get; init; }
+
     /// <summary>For the step's first request, its <see cref="AgentContext.StartedAt"/>.</summary>
     public DateTimeOffset? StartedAt { get; init; }
 
@@ -133,6 +137,17 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
     /// <summary>Whether its result is an event with a stored time, which may lie before the step resumed.</summary>
     internal bool IsWait => Kind is RequestKind.Sleep or RequestKind.Message or RequestKind.ChildRun or RequestKind.Question;
 }
+
+/// <summary>What stands for the body of a forwarded request in a replay.</summary>
+/// <param name="Value">Covers the body's bytes, and all else by which the gateway has judged the request.</param>
+/// <param name="Summary">A body with only those members that the gateway needs to deliver the recorded answer.</param>
+/// <param name="Subject">The subject of the prompt.</param>
+internal sealed record BodyDigest(string Value, JsonElement Summary, PromptSubject Subject);
+
+/// <summary>What a prompt asks for, whichever model gets it.</summary>
+/// <param name="Messages">The digest of the messages.</param>
+/// <param name="Instructions">The digest of the instructions in the call's options.</param>
+internal sealed record PromptSubject(string Messages, string? Instructions);
 
 internal enum RequestKind
 {

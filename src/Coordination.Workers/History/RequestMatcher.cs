@@ -104,24 +104,21 @@ internal class RequestMatcher
 
     public bool IsUnmatched(RequestState state) => unmatched.Contains(state);
 
+    /// <summary>Returns the equal request that <see cref="Match"/> would certainly return, and changes nothing; null if that needs more than its hash.</summary>
+    public RequestState? Peek(Request request)
+    {
+        var skip = skips.GetValueOrDefault(request.After);
+        return skip is { HasLeft: false } && skip.FirstIteration.Any(state => state.Request.Identity == request.Identity) ? null
+            : AtPlace(request, skip) is { } found && found.Request.Hash == request.Hash ? found
+            : null;
+    }
+
     /// <summary>Returns the recorded request, or null if the request is new.</summary>
     public virtual RequestState? Match(Request request)
     {
         superseded = null;
         var skip = request.Kind == RequestKind.CheckpointRead ? null : skips.GetValueOrDefault(request.After);
-        var found = skip is null ? null : First(byPlace.GetValueOrDefault((skip.Checkpoint.Number, request.Identity)), request);
-        foreach (var checkpoint in skip?.Enclosing ?? [])
-        {
-            found ??= First(byPlace.GetValueOrDefault((checkpoint, request.Identity)), request);
-        }
-
-        // Equal requests at one place keep their order, although the executions that made them had continued at different checkpoints.
-        var atPlace = First(byPlace.GetValueOrDefault((request.After, request.Identity)), request);
-        if (found is null || (found.Request.After == request.After && atPlace?.Number > skip?.Checkpoint.Number))
-        {
-            found = atPlace;
-        }
-
+        var found = AtPlace(request, skip);
         if (found is null && skip?.Next is { } next && IsFormOf(next.Request, request))
         {
             // After a rollback, an iteration's prompt can equal the skipped one of the first iteration again.
@@ -243,6 +240,25 @@ internal class RequestMatcher
         }
 
         return skipped;
+    }
+
+    /// <summary>Returns the equal request that is recorded at the flow's place, or after the checkpoint at which the flow has continued.</summary>
+    private RequestState? AtPlace(Request request, SkippedCode? skip)
+    {
+        var found = skip is null ? null : First(byPlace.GetValueOrDefault((skip.Checkpoint.Number, request.Identity)), request);
+        foreach (var checkpoint in skip?.Enclosing ?? [])
+        {
+            found ??= First(byPlace.GetValueOrDefault((checkpoint, request.Identity)), request);
+        }
+
+        // Equal requests at one place keep their order, although the executions that made them had continued at different checkpoints.
+        var atPlace = First(byPlace.GetValueOrDefault((request.After, request.Identity)), request);
+        if (found is null || (found.Request.After == request.After && atPlace?.Number > skip?.Checkpoint.Number))
+        {
+            found = atPlace;
+        }
+
+        return found;
     }
 
     private RequestState? First(Queue<RequestState>? candidates, Request request)

@@ -51,6 +51,7 @@ internal sealed class RequestState(Request request, ImmutableHashSet<int> checkp
 /// <param name="recall">Loads the dropped requests.</param>
 internal sealed class StepHistory(DroppedPast? past = null, Func<List<RequestState>>? recall = null)
 {
+    private readonly Dictionary<string, Request> byBody = new(StringComparer.Ordinal);
     private Dictionary<int, RequestState> requests = [];
     private Dictionary<string, List<RequestState>> byScope = new(StringComparer.Ordinal);
     private Dictionary<(RequestKind, string), List<RequestState>> byName = [];
@@ -102,6 +103,12 @@ internal sealed class StepHistory(DroppedPast? past = null, Func<List<RequestSta
     public RequestState? Find(string key) => Whole(IsDropped(key)).FindLoaded(key);
 
     public RequestState? FindLoaded(string key) => byKey.GetValueOrDefault(key);
+
+    /// <summary>Whether any request has a <see cref="Request.Body"/>.</summary>
+    public bool HasLoadedBodies => byBody.Count > 0;
+
+    /// <summary>Returns the first request with this <see cref="BodyDigest.Value"/>.</summary>
+    public Request? FindLoadedByBody(string digest) => byBody.GetValueOrDefault(digest);
 
     /// <summary>Returns the first number, from the given one on, whose key no request has. The used numbers must be consecutive.</summary>
     public int FirstUnused(int from, Func<int, string> keyOf)
@@ -214,6 +221,11 @@ internal sealed class StepHistory(DroppedPast? past = null, Func<List<RequestSta
         requests[request.Number] = state;
         byScope.GetOrAdd(request.Scope ?? "").Add(state);
         byName.GetOrAdd((request.Kind, request.Name)).Add(state);
+        if (request.Body is { Value: { } digest, Subject: not null })
+        {
+            byBody.TryAdd(digest, request);
+        }
+
         // A second request of one key makes no call.
         if ((request.Key is not { } key || (!IsDropped(key) && byKey.TryAdd(key, state))) && request.IsAct)
         {

@@ -86,7 +86,7 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
                 else
                 {
                     throw session.Models.Rejected(
-                        PromptHasher.Of(session).SubjectOf(messages, options),
+                        PromptHasher.Of(session).SubjectOf(client, messages, options),
                         rejection.Problem,
                         rejection.ProviderCode
                     );
@@ -135,7 +135,7 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
     {
         if (session.Models.HasUnanswered)
         {
-            session.Models.Answered(PromptHasher.Of(session).SubjectOf(messages, options), failedBefore);
+            session.Models.Answered(PromptHasher.Of(session).SubjectOf(client, messages, options), failedBefore);
         }
 
         return response;

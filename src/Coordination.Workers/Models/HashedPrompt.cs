@@ -9,6 +9,9 @@ namespace Coordination.Workers;
 /// <param name="Json">What the journal keeps of it, if the agent keeps prompts.</param>
 internal sealed record HashedMessage(object?[] Snapshot, byte[][] Forms, JsonElement Json)
 {
+    /// <summary>Stands for its canonical form.</summary>
+    public string Digest => field ??= Convert.ToBase64String(SHA256.HashData(Forms[0]), 0, 12);
+
     /// <summary>Its <see cref="PromptSize"/>, once a call has needed it.</summary>
     public long? Size { get; set; }
 

@@ -46,7 +46,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         var (response, _) = await CallAsync(prompt, options, answerType: null, cancellationToken, stream);
         if (session.Models.HasUnanswered)
         {
-            session.Models.Answered(PromptHasher.Of(session).SubjectOf(prompt, options), failedBefore);
+            session.Models.Answered(PromptHasher.Of(session).SubjectOf(InnerClient, prompt, options), failedBefore);
         }
 
         return response;
@@ -113,7 +113,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         OfferedTools.CheckAnswer(session, InnerClient, options, answer.Response);
         return ProviderAnswer.UnparsedCallIn(answer.Response) is { } again
             ? throw session.Models.Rejected(
-                PromptHasher.Of(session).SubjectOf(prompt, options),
+                PromptHasher.Of(session).SubjectOf(InnerClient, prompt, options),
                 $"The model twice called a tool ({Text.Bounded(again.Name, 100)}) with arguments that were truncated or not valid JSON. No tool was run. If they are long, raise ChatOptions.MaxOutputTokens.",
                 answer.Response.FinishReason == ChatFinishReason.Length ? "length" : null
             )

@@ -30,6 +30,8 @@ internal sealed class ModelTries(
 
     private string Operation => routes[0].Forwarded?.Operation ?? (inner is EmbeddingCall ? EmbeddingCall.Operation : "chat");
 
+    private PromptSubject Subject => PromptHasher.Of(session).SubjectOf(inner, prompt, AgentOptions);
+
     /// <inheritdoc cref="Request.Form"/>
     private string Form =>
         Operation != "chat" ? Request.EmbeddingForm
@@ -42,7 +44,8 @@ internal sealed class ModelTries(
     {
         var (usable, cause) = Usable();
         var (forms, parts, outline) = PromptHasher.Of(session).Hash(prompt, options);
-        var hashes = session.ModelKeys.Candidates(forms);
+        var forwarded = routes[0].Forwarded;
+        var hashes = forwarded?.Recorded is { Hash: { } recorded } ? [recorded] : session.ModelKeys.Candidates(forms);
         ModelKey? found = null;
         ModelKey? older = null;
         try
@@ -54,6 +57,7 @@ internal sealed class ModelTries(
                     Form = Form,
                     Content = () => Divergence.NodeOf(new JournaledPrompt(parts.Value, PromptGap.None).ToJson()),
                     Prompt = session.ChangedPrompts is null || Operation != "chat" ? null : ForwardedOutline() ?? outline,
+                    Body = forwarded?.Digest is var (digest, summary) ? new(digest, summary, Subject) : null,
                 },
                 added => added with { Key = (found = TakeRecorded() ?? TakeOlder() ?? session.ModelKeys.TakeNew(hashes[0])).Value },
                 async call =>
@@ -72,7 +76,7 @@ internal sealed class ModelTries(
                     }
                     catch (OperationCanceledException)
                     {
-                        call.Value = routes[0].Forwarded?.Seen is { } forwarded ? forwarded() : Stream?.SeenText;
+                        call.Value = forwarded?.Seen is { } events ? events() : Stream?.SeenText;
                         throw;
                     }
                 },
@@ -107,8 +111,7 @@ internal sealed class ModelTries(
     }
 
     /// <summary>The messages of a forwarded request only describe it, so its outline comes from its body.</summary>
-    private Lazy<PromptOutline>? ForwardedOutline() =>
-        routes[0].Forwarded is { } forwarded ? new(() => PromptHasher.Of(session).OutlineOf(forwarded.Split(prompt))) : null;
+    private Lazy<PromptOutline>? ForwardedOutline() => routes[0].Forwarded is { } forwarded ? new(() => forwarded.Outline(prompt)) : null;
 
     private async Task<ChatResponse> TryEachAsync(
         ModelKey key,
@@ -158,7 +161,7 @@ internal sealed class ModelTries(
         session.ModelKeys.Release(key, route.To);
         if (error is EffectFailure failure)
         {
-            session.Models.Unanswered(PromptHasher.Of(session).SubjectOf(prompt, AgentOptions), failure);
+            session.Models.Unanswered(Subject, failure);
         }
     }
 

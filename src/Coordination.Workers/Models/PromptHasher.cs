@@ -25,9 +25,6 @@ internal sealed class PromptHasher
     private readonly List<HashedPrompt> recent = [];
     private readonly List<HashedPrompt> candidates = [];
 
-    /// <summary>The messages of forwarded requests, by the hash of their JSON.</summary>
-    private readonly SmallDictionary<UInt128, OutlinePart> forwarded = [];
-
     public static PromptHasher Of(EffectSession session) => OfSessions.GetValue(session, _ => new PromptHasher());
 
     /// <summary>Returns the hash of each of the prompt's <see cref="CanonicalForms"/>, the parts that a journal keeps or an offline replay compares, and its outline.</summary>
@@ -43,16 +40,22 @@ internal sealed class PromptHasher
         }
     }
 
-    /// <summary>Returns the outline of a forwarded request.</summary>
-    public PromptOutline OutlineOf((JsonObject Frame, JsonElement[] Messages) request) =>
-        PromptOutline.Of(
-            request.Frame,
-            request.Messages.Select(message => forwarded.GetOrAdd(new PromptPart(message).Hash, _ => OutlinePart.OfMessage(message)))
-        );
+    /// <summary>A fallback model shares the digest of the messages alone with the model that failed.</summary>
+    public PromptSubject SubjectOf(IChatClient? client, IList<ChatMessage> prompt, ChatOptions? options)
+    {
+        if (client?.GetService<ForwardedCall>()?.Recorded?.Body is { } recorded)
+        {
+            return recorded.Subject;
+        }
 
-    /// <summary>A fallback model shares the hash of the messages alone with the model that failed.</summary>
-    public PromptSubject SubjectOf(IList<ChatMessage> prompt, ChatOptions? options) =>
-        new(Hash(prompt, options: null).Hashes[0], options?.Instructions);
+        lock (gate)
+        {
+            return new(
+                Digest.Of(string.Concat(Follow(prompt).Messages.Select(message => message.Digest))),
+                options?.Instructions is { } instructions ? Digest.Of(instructions) : null
+            );
+        }
+    }
 
     /// <inheritdoc cref="PromptSize"/>
     public long SizeOf(IList<ChatMessage> prompt, ChatOptions? options)

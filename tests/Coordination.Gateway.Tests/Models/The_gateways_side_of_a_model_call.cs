@@ -1,4 +1,6 @@
 using System.Net;
+using System.Text;
+using System.Text.Json;
 using Coordination.Workers;
 
 namespace Coordination.Gateway.Tests.Models;
@@ -33,12 +35,45 @@ public sealed class The_gateways_side_of_a_model_call
         HashOf("responses", """{"input":"Hi","novel":2}""").ShouldNotBe(hash);
     }
 
+    [Fact]
+    public void Reads_a_request_alike_whichever_of_its_messages_it_has_read_before()
+    {
+        string[] messages =
+        [
+            """{"role":"user","content":"a"}""",
+            """{ "content": "e\u0301 \"]\" \ud83d\ude00", "role": "user" }""",
+            """{"role":"assistant","tool_calls":[{"id":"c","function":{"name":"f","arguments":"{}"}}],"messages":[1.0]}""",
+            """{"role":"tool","tool_call_id":"c","content":[{"type":"text","text":"späť"}]}""",
+            "7",
+        ];
+        string[] members = ["\"model\":\"m\"", "\"a\":{\"messages\":[]}", "\"messages\":[2]", "\"messages\":\"x\"", "\"stream\":true"];
+        var (random, known) = (new Random(136), new KnownMessages());
+        for (var trial = 0; trial < 300; trial++)
+        {
+            var list =
+                $"\"mess{(trial % 7 == 0 ? "\\u0061" : "a")}ges\" : [ {string.Join(" ,\n", random.GetItems(messages, random.Next(5)))} ]";
+            var body = $"{{{string.Join(", ", members.Where(_ => random.Next(3) == 0).Append(list).OrderBy(_ => random.Next()))}}}";
+            var (whole, request) = (JsonElement.Parse(body), Read("chat", body, known));
+
+            request.Options().StopSequences.ShouldBe([CanonicalForms.Hashes(whole)[0]], body);
+            request.SizeOf([]).ShouldBe(BodySize.Of(whole), body);
+            Encoding.UTF8.GetString(request.BodyFor(whole.At("model").AsString(), [], addsUsage: false)).ShouldBe(body);
+            if (body.Split("\"messages\":").Length == 1)
+                JsonElement
+                    .DeepEquals(JsonElement.Parse(request.BodyFor("other", [], addsUsage: true)).At("messages"), whole.At("messages"))
+                    .ShouldBeTrue(body);
+        }
+    }
+
     [Theory]
     [InlineData("[]", "JSON object")]
     [InlineData("""{"input":"\ud83d"}""", "surrogate")]
+    [InlineData("""{"input":[{"content":"\ud83d"}]}""", "surrogate")]
+    [InlineData("""{"input":[{}]} 1""", "JSON object")]
+    [InlineData("""{"input":[{}""", "JSON object")]
     [InlineData("""{"background":true}""", "background")]
     public void Refuses_a_request_that_it_cannot_journal(string body, string reason) =>
-        Should.Throw<ArgumentException>(() => new WireRequest(WireFormat.Responses, body)).Message.ShouldContain(reason);
+        Should.Throw<ArgumentException>(() => Read("responses", body)).Message.ShouldContain(reason);
 
     [Theory]
     [InlineData("LOCAL_KEY", "secret", "COORDINATION_MODEL_LOCAL_URL must be")]
@@ -81,16 +116,19 @@ public sealed class The_gateways_side_of_a_model_call
         using var provider = new RefusingProvider();
         using var http = new HttpClient(provider);
         var server = new ModelServer("main", new Uri("https://models.invalid")) { Key = () => "secret" };
-        using var client = new WireChatClient(http, server, new(new WireRequest(WireFormat.Responses, "{}"), new()), model: null);
+        using var client = new WireChatClient(http, server, new(Read("responses", "{}"), new()), model: null);
 
         var refusal = await Should.ThrowAsync<ProviderException>(() => client.GetResponseAsync([]));
 
         refusal.Message.ShouldEndWith("HTTP 400: max_tokens is too large for [key]");
     }
 
+    private static WireRequest Read(string format, string body, KnownMessages? known = null) =>
+        new(WireFormat.Named(format), Encoding.UTF8.GetBytes(body), known ?? new());
+
     private static string HashOf(string format, string body)
     {
-        var request = new WireRequest(WireFormat.Named(format), body);
+        var request = Read(format, body);
         return PromptHash.Hash(PromptHash.Whole(request.Messages(), request.Options()))[..16];
     }
 

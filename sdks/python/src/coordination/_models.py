@@ -74,21 +74,27 @@ def _client_type(http: Any) -> Any:
 class _Call:
     """One request to the gateway, with the parts of its answer that the client has not read."""
 
-    def __init__(self, request: JsonObject, translate: Callable[[Failure], Failure]) -> None:
+    def __init__(self, request: JsonObject, body: bytes, translate: Callable[[Failure], Failure]) -> None:
         self._translate = translate
         self._parts: deque[JsonObject] = deque()
         self._changed = asyncio.Event()
-        self._pending = current_scope().open("model", request, on_part=self._add)
+        self._pending = current_scope().open("model", request, on_part=self._add, body=body)
         self._pending.future.add_done_callback(lambda _: self._changed.set())
 
     async def begin(self) -> dict[str, str]:
         """Wait for the response, and return its headers."""
         try:
-            return _model_errors.id_headers((await self._arrival()).get("requestId"))
+            arrived = await self._arrival()
         except Failure as failure:
-            if _model_errors.is_in_stream(failure):
-                return {}
-            raise
+            if not _model_errors.is_in_stream(failure):
+                raise
+            arrived = {}
+        is_stream = "text" in arrived or arrived.get("isStream")
+        if is_stream is None:
+            # Neither a failure nor an older gateway says what the request has asked for.
+            is_stream = json.loads(self._pending.body or b"{}").get("stream")
+        media_type = "text/event-stream" if is_stream else "application/json"
+        return _model_errors.id_headers(arrived.get("requestId")) | {"content-type": media_type}
 
     async def __aiter__(self) -> AsyncIterator[bytes]:
         try:
@@ -134,7 +140,7 @@ class _Call:
         self._changed.set()
 
 
-async def _describe(request: Any) -> JsonObject:
+def _describe(request: Any) -> JsonObject:
     """Report the whole request. The gateway decides which options may reach the provider."""
     path = request.url.path
     deployment = DEPLOYMENT.match(path)
@@ -147,7 +153,6 @@ async def _describe(request: Any) -> JsonObject:
     timeout = request.extensions.get("timeout", {}).get("read")
     return {
         "format": wire_format,
-        "body": (await request.aread()).decode(),
         "headers": dict(request.headers),
         "query": request.url.query.decode() or None,
         "deployment": deployment and deployment[1],
@@ -172,13 +177,11 @@ class Transport:
         package = "anthropic" if request.url.path.startswith("/v1/messages") else "openai"
         translate = partial(_model_errors.of_client, package=package, http=self._http, request=request)
         try:
-            wire = await _describe(request)
-            call = call_type(wire | self._target, translate)
+            call = call_type(_describe(request) | self._target, await request.aread(), translate)
             headers = await call.begin()
         except Failure as failure:
             return failed_type(translate(failure))
-        media_type = "text/event-stream" if json.loads(wire["body"]).get("stream") else "application/json"
-        return self._http.Response(200, headers=headers | {"content-type": media_type}, stream=call)
+        return self._http.Response(200, headers=headers, stream=call)
 
     async def aclose(self) -> None:
         pass

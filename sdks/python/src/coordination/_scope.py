@@ -1,12 +1,13 @@
 """The code of one step or one call, and its requests to the gateway."""
 
 import asyncio
+import hashlib
 import inspect
 import threading
 from collections.abc import Awaitable, Callable, Mapping
 from contextvars import Context, ContextVar, copy_context
 from dataclasses import dataclass, field
-from typing import Any, NoReturn, TypeAlias
+from typing import Any, NoReturn, Protocol, TypeAlias
 from weakref import WeakKeyDictionary, WeakSet
 
 from . import _defaults, _failures
@@ -48,6 +49,11 @@ _PLACES = {
     "ask": "a question",
     "return": "the output",
 }
+
+
+class Write(Protocol):
+    def __call__(self, line: bytes, body: bytes = b"", /) -> None:
+        """Send a line, and the bytes that it announces."""
 
 
 class RequestTooLarge(ValueError):
@@ -154,6 +160,8 @@ class Pending:
     functions: Mapping[str, Function]
     on_part: Callable[[JsonObject], None] | None
     advances: bool
+    body: bytes | None
+    """The HTTP body of a model call."""
     task: asyncio.Task[Any] | None = field(default_factory=asyncio.current_task)
     context: Context = field(default_factory=copy_context)
     """The caller's context variables, with which the functions run."""
@@ -175,7 +183,7 @@ class Pending:
 class Scope:
     """Collects the requests that its code makes, and sends them in one batch when none of that code is ready."""
 
-    def __init__(self, number: int, start: JsonObject, write: Callable[[bytes], None]) -> None:
+    def __init__(self, number: int, start: JsonObject, write: Write) -> None:
         self.number = number
         self.start = start
         self.thread = threading.get_ident()
@@ -192,6 +200,8 @@ class Scope:
         self.has_failed = False
         self.is_replaying = bool(self.is_step and start.get("isReplay"))
         self.is_suspended = False
+        self.bodies: str | None = None
+        """When the gateway wants the bodies of model calls. An older gateway wants each inside its request."""
         self.unrecorded = UnrecordedWork()
         self.sent: list[str] = []
         """The method of each HTTP request that a call's function has sent, and OTHER for each other connection."""
@@ -247,6 +257,7 @@ class Scope:
         functions: Mapping[str, Function] | None = None,
         on_part: Callable[[JsonObject], None] | None = None,
         advances: bool = True,
+        body: bytes | None = None,
     ) -> Pending:
         """Make a request without waiting for its result."""
         is_wait = op in ("ask", "approve", "sleep", "child", "vote") or (op == "receive" and members.get("timeoutMs"))
@@ -257,11 +268,14 @@ class Scope:
                 + (f" The timer was started at {place}." if place else "")
             )
         future = asyncio.get_running_loop().create_future()
-        pending = Pending(self, self._post(op, members), future, functions or {}, on_part, advances)
+        number = self._post(op, members if body is None else members | self._describe(body))
+        pending = Pending(self, number, future, functions or {}, on_part, advances, body)
         if self.closed:
             future.cancel()
         else:
             self.pending[pending.id] = pending
+            if body is not None and self.bodies == "atOnce":
+                self.send_body(pending.id)
             if op in ("child", "ask") and self.has("watchesRaces"):
                 self._racers[pending.id] = False
                 self.races_have_changed |= _has_lost(pending.task)
@@ -269,10 +283,24 @@ class Scope:
             AFTER.set(pending.id)
         return pending
 
+    def send_body(self, request: int) -> None:
+        """Send the body of a request as bytes, so that neither side escapes it."""
+        body = (pending.body if (pending := self.pending.get(request)) else None) or b""
+        self._write(encode({"type": "body", "scope": self.number, "request": request, "bytes": len(body)}), body)
+
+    def _describe(self, body: bytes) -> JsonObject:
+        """Return the members that stand for a body in its request."""
+        if self.bodies is None:
+            return {"body": body.decode()}
+        if len(body) > _MAX_REQUEST_BYTES:
+            raise RequestTooLarge(f"A request has {len(body)} bytes of JSON. The limit is {_MAX_REQUEST_BYTES}.")
+        return {"digest": hashlib.sha256(body).hexdigest()}
+
     def deliver(self, message: JsonObject) -> None:
         """Open an activation with the result of one request."""
         self._in_activation = True
         self.is_replaying = bool(message.get("isReplay"))
+        self.bodies = message.get("bodies")
         self.activity.mark()
         pending = self.pending.pop(message["request"], None)
         self._racers.pop(message["request"], None)

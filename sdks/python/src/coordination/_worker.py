@@ -116,9 +116,10 @@ class Worker:
         while self._scopes:
             self._scopes.popitem()[1].close()
 
-    def _write(self, line: bytes) -> None:
+    def _write(self, line: bytes, body: bytes = b"", /) -> None:
         if not self._writer.is_closing():
             self._writer.write(line + b"\n")
+            self._writer.write(body)
 
     async def _read(self) -> JsonObject | None:
         try:
@@ -145,6 +146,8 @@ class Worker:
             case "part" if scope:
                 if (pending := scope.pending.get(message["request"])) and pending.on_part:
                     pending.on_part(message)
+            case "needsBody" if scope:
+                scope.send_body(message["request"])
             case "abort" if scope:
                 scope.abort()
             case "end" if scope and scope.is_step and message["reason"] == "suspended":
@@ -154,7 +157,7 @@ class Worker:
                 asyncio.get_running_loop().call_later(_LATE_CALL_SECONDS, self._close_scope, scope)
             case "end" if scope:
                 self._close_scope(scope)
-            case "deliver" | "part" | "abort" | "end":
+            case "deliver" | "part" | "needsBody" | "abort" | "end":
                 pass
             case _ if self._on_message:
                 self._on_message(message)
@@ -166,6 +169,7 @@ class Worker:
 
     def _new_scope(self, message: JsonObject, start: JsonObject) -> Scope:
         scope = self._scopes[message["scope"]] = Scope(message["scope"], start, self._write)
+        scope.bodies = message.get("bodies")
         return scope
 
     def _close_scope(self, scope: Scope) -> None:

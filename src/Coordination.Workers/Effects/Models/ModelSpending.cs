@@ -110,8 +110,3 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
         }
     }
 }
-
-/// <summary>What a model is asked, whichever model it is.</summary>
-/// <param name="Messages">The hash of the messages.</param>
-/// <param name="Instructions">The instructions in the call's options.</param>
-internal sealed record PromptSubject(string Messages, string? Instructions);

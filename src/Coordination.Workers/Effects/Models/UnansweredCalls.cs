@@ -14,6 +14,17 @@ internal sealed class UnansweredCalls
     /// <summary>Whether an answer leaves its calls listed. The history of a hosted workflow has only the text of its answer.</summary>
     public bool IncludesAnswered { get; set; }
 
+    public bool IsEmpty
+    {
+        get
+        {
+            lock (gate)
+            {
+                return calls.Count == 0;
+            }
+        }
+    }
+
     public void Add(string callId, string key)
     {
         lock (gate)
