@@ -1,10 +1,10 @@
 // The code of one step or one call, and its requests to the gateway.
 
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { hash } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
 import timers from 'node:timers'
 import { behaviorsOf, type Behavior } from './defaults.ts'
+import { BodyDigests } from './digests.ts'
 import { CoordinationError, PermanentFailure, Suspended } from './errors.ts'
 import { Aborted, callFacts, fromWire, toWire, Unrecordable } from './failures.ts'
 import { AWAIT_ALL, Guards } from './guards.ts'
@@ -165,6 +165,7 @@ export class Scope {
   readonly #controller = new AbortController()
   readonly signal: AbortSignal = this.#controller.signal
   readonly #write: Write
+  readonly #digests = new BodyDigests()
   #batch: string[] = []
   #lastId = 0
   #modelFailure: Error | undefined
@@ -300,7 +301,7 @@ export class Scope {
     if (body === undefined || !this.bodies || !body.isWellFormed()) return { body }
     // UTF-8 has at most three bytes for each unit of a string.
     if (body.length > MAX_REQUEST_BYTES / 3 && Buffer.byteLength(body) > MAX_REQUEST_BYTES) throw new TooLarge(Buffer.byteLength(body))
-    return { digest: hash('sha256', body, 'base64') }
+    return { digest: this.#digests.of(body) }
   }
 
   /** Opens an activation with the result of one request. */

@@ -5,6 +5,8 @@ import type { JsonObject } from './json.ts'
 
 /** A shorter timer fires before its step is suspended, or soon enough after that for the gateway to notice. */
 const LONG_TIMER_MS = 1000
+/** A timer near the longest one that Node.js has stands for no limit, as in a model's client with the options of `ctx.model`. */
+const ENDLESS_TIMER_MS = 2 ** 31 - 3_600_000
 const STACK_FRAMES = 24
 const OWN_FOLDER = import.meta.dirname
 const PROMISED = 'node:timers/promises'
@@ -65,10 +67,10 @@ interface Started extends Event {
 
 /** The timers, requests and races of one scope. The code that has made a race's arm is what ran between that arm and the next one. */
 export class Timers {
-  readonly #timers: Started[] = []
+  #timers: Started[] = []
   readonly #requests: (Event & { wait: string | undefined })[] = []
   /** The code that a timer limits. What follows `race` is not part of it. */
-  readonly #limits: { timer: Started; spans: Span[]; race: Event; checked: number; cleared?: Event }[] = []
+  #limits: { timer: Started; spans: Span[]; race: Event; checked: number; cleared?: Event }[] = []
   #races: { race: Event; arms: Span[] }[] = []
   #order = 0
   #activation = 0
@@ -102,7 +104,7 @@ export class Timers {
 
   started(timer: Timer): void {
     const { _idleTimeout: ms = 0, _repeat: repeats, _onTimeout: callback } = timer
-    if (ms < LONG_TIMER_MS || repeats) return
+    if (ms < LONG_TIMER_MS || ms > ENDLESS_TIMER_MS || repeats) return
     const [stack, source] = [stackHere(), String(callback)]
     const aborts = /\babort\w*\(/i.test(source) || stack.includes('node:internal/abort_controller')
     const isPromised = stack.includes(PROMISED)
@@ -144,7 +146,8 @@ export class Timers {
         const near = this.#timers.filter(one => one.run === arm.run && one.order < arm.end!)
         if (near.length === 0) continue
         // An arm that makes a request is no timer, although its client may have one, unless the timer settles the arm's own promise.
-        const isForeign = !this.#requests.some(request => isIn(arm, request, race))
+        const later = this.#requests.slice(this.#requests.findLastIndex(request => request.order < arm.order) + 1)
+        const isForeign = !later.some(request => isIn(arm, request, race))
         const timer = near.find(one => (isForeign ? one.aborts || one.order > arm.order : one.settles === arm.order))
         if (timer) this.#limits.push({ timer, spans: arms.filter(other => other !== arm), race, checked: 0 })
       }
@@ -164,6 +167,9 @@ export class Timers {
         )
       }
     }
+    // A client has a timer for each request, and a long step must not look at all of them again.
+    this.#timers = this.#timers.filter(one => !wasCleared(one.timer))
+    this.#limits = this.#limits.filter(limit => !wasCleared(limit.timer.timer))
     return undefined
   }
 
@@ -198,6 +204,11 @@ function isIn(span: Span, event: Event, race: Event, cleared?: Event): boolean {
 function isRunning(timer: Timer): boolean {
   const { _destroyed: hasEnded } = timer
   return !hasEnded && timer.hasRef()
+}
+
+/** Whether the code has cleared the timer before it fired, so that it limits no later wait. */
+function wasCleared({ _idleTimeout: ms }: Timer): boolean {
+  return ms === -1
 }
 
 function stackHere(): string {

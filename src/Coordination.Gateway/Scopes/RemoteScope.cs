@@ -86,7 +86,7 @@ internal sealed class RemoteScope
             var (answer, error) = ((JsonNode?)null, (Exception?)null);
             try
             {
-                answer = JsonSerializer.SerializeToNode(value(await call), JsonSerializerOptions.Web);
+                answer = WrittenJson.Of(value(await call));
             }
             catch (Exception failure)
             {

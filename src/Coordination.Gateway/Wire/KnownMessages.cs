@@ -10,6 +10,9 @@ internal sealed class KnownMessages
     private readonly HashSet<WireMessage> known = new(new ByBytes());
     private long bytes;
 
+    /// <summary>The messages of the latest request.</summary>
+    public WireMessage[] Latest { get; private set; } = [];
+
     /// <summary>Returns the messages at these places of a body; null if one is no valid JSON.</summary>
     public WireMessage[]? Read(ReadOnlySpan<byte> body, List<Range> places)
     {
@@ -19,7 +22,11 @@ internal sealed class KnownMessages
             var byBytes = known.GetAlternateLookup<ReadOnlySpan<byte>>();
             for (var i = 0; i < messages.Length; i++)
             {
-                if (!byBytes.TryGetValue(body[places[i]], out messages[i]!))
+                if (i < Latest.Length && body[places[i]].SequenceEqual(Latest[i].Utf8))
+                {
+                    messages[i] = Latest[i];
+                }
+                else if (!byBytes.TryGetValue(body[places[i]], out messages[i]!))
                 {
                     if (UntrustedJson.Parse(body[places[i]]) is not { } json)
                     {
@@ -30,6 +37,7 @@ internal sealed class KnownMessages
                 }
             }
 
+            Latest = messages;
             if (bytes > body.Length + MaxBytesOfOthers)
             {
                 known.Clear();

@@ -36,7 +36,7 @@ internal sealed class WireRequest
     public WireRequest(WireFormat format, byte[] json, KnownMessages known)
     {
         (Format, bytes) = (format, json);
-        list = format == WireFormat.Embeddings ? null : ListPlace.In(json, format.PromptMember);
+        list = format == WireFormat.Embeddings ? null : ListPlace.In(json, format.PromptMember, known.Latest);
         (body, items) =
             UntrustedJson.Parse(list?.Replace(json, []) ?? json) is { ValueKind: JsonValueKind.Object } frame
             && known.Read(json, list?.Items ?? []) is { } messages
@@ -187,7 +187,9 @@ internal sealed class WireRequest
 
         if (repair is not [])
         {
-            List<ChatMessage> earlier = body.At(Format.PromptMember).AsString() is { } text ? [new(ChatRole.User, text), .. repair] : repair;
+            List<ChatMessage> earlier = body.At(Format.PromptMember).AsString() is { } text
+                ? [new(ChatRole.User, text), .. repair]
+                : repair;
             sent[Format.PromptMember] = new JsonArray([.. earlier.Select(MessageOf)]);
         }
 

@@ -43,9 +43,11 @@ internal sealed class ModelTries(
     public async Task<(ChatResponse Response, bool IsLegacy)> CallAsync(Type? answerType, CancellationToken cancellationToken)
     {
         var (usable, cause) = Usable();
-        var (forms, parts, outline) = PromptHasher.Of(session).Hash(prompt, options);
         var forwarded = routes[0].Forwarded;
-        var hashes = forwarded?.Recorded is { Hash: { } recorded } ? [recorded] : session.ModelKeys.Candidates(forms);
+        var (forms, parts, outline) = forwarded?.Recorded is { Hash: { } recorded }
+            ? ([recorded], new(() => []), null)
+            : PromptHasher.Of(session).Hash(prompt, options);
+        var hashes = session.ModelKeys.Candidates(forms);
         ModelKey? found = null;
         ModelKey? older = null;
         try

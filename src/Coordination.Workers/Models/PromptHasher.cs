@@ -73,6 +73,9 @@ internal sealed class PromptHasher
         return size;
     }
 
+    private static bool MayBeFailure(AIContent content) =>
+        content is FunctionResultContent { Result: not (string or JsonElement { ValueKind: JsonValueKind.String }) };
+
     private static PromptOutline OutlineOf(byte[] frame, HashedMessage[] messages) =>
         PromptOutline.Of(
             Divergence.NodeOf(UntrustedJson.Parse(frame))!.AsObject(),
@@ -143,8 +146,8 @@ internal sealed class PromptHasher
 
     private HashedMessage Serialize(ChatMessage message)
     {
-        // Only the result of a tool is hashed in another form. Every turn of a conversation hashes its whole history, so the others are serialized only once.
-        if (message is not null && !message.Contents.Any(content => content is FunctionResultContent))
+        // Only a tool's failure is hashed in another form. Every execution hashes its whole history, so the others are serialized only once.
+        if (message is not null && !message.Contents.Any(MayBeFailure))
         {
             var bare = message.Clone();
             (bare.CreatedAt, bare.MessageId) = (null, null);

@@ -32,7 +32,7 @@ internal sealed class CallResults(StepJournal journal)
                 );
         }
 
-        var json = JsonSerializer.Deserialize<JsonElement>(result);
+        var json = JsonElement.Parse(result);
         if (state.Elsewhere is not null)
         {
             journal.Scheduler.ChangedPrompts?.Values.NoteResult([json]);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Coordination.Workers;
@@ -47,12 +48,24 @@ internal static partial class ChangingValues
     /// <summary>A longer text without a space is encoded data, such as an image.</summary>
     private const int MaxWord = 4_096;
 
+    /// <summary>No value begins further before its <see cref="Core"/>. A weekday, a month, a day, a time and a zone have at most 44 characters.</summary>
+    private const int MaxLead = 48;
+
+    /// <summary>A value that begins at the given position.</summary>
     [GeneratedRegex(
-        $"{Id}|{Date}|{Time}",
+        $@"\G(?:{Id}|{Date}|{Time})",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
         Timeout.Infinite
     )]
-    private static partial Regex Written { get; }
+    public static partial Regex Written { get; }
+
+    /// <summary>What every value has: a year, a time, or the version of a UUID. Each begins with a digit, so a search for it is many times faster.</summary>
+    [GeneratedRegex(
+        @"(?<![0-9])(?:19|20)[0-9]{2}(?![0-9])|[0-9]:[0-5][0-9]|[1-8][0-9a-fA-F]{3}-[0-9a-fA-F]{4}-|[47][0-9a-fA-F]{19}",
+        RegexOptions.None,
+        Timeout.Infinite
+    )]
+    private static partial Regex Core { get; }
 
     /// <summary>A date without separators, and Unix time in seconds or milliseconds.</summary>
     [GeneratedRegex(
@@ -74,26 +87,43 @@ internal static partial class ChangingValues
     public static IEnumerable<string> ParticularsIn(string text) => Particular.Matches(Mask(text, [])).Select(match => match.Value);
 
     /// <summary>Replaces each value with a placeholder, and adds it to the list. A date or a time inside a longer code, such as an invoice number, stays.</summary>
-    public static string Mask(string text, List<ChangingValue> found) =>
-        IsData(text)
-            ? text
-            : Written.Replace(
-                text,
-                match =>
-                {
-                    var value = ValueOf(match);
-                    if (value.Kind != ValueKind.Id && IsInsideCode(text, match, value.Kind))
-                    {
-                        return match.Value;
-                    }
+    public static string Mask(string text, List<ChangingValue> found)
+    {
+        var (masked, copied) = (new StringBuilder(), 0);
+        foreach (var match in MatchesIn(text))
+        {
+            var value = ValueOf(match);
+            if (value.Kind == ValueKind.Id || !IsInsideCode(text, match, value.Kind))
+            {
+                found.Add(value);
+                masked.Append(text, copied, match.Index - copied).Append('\0').Append(value.Kind);
+                copied = match.Index + match.Length;
+            }
+        }
 
-                    found.Add(value);
-                    return $"\0{value.Kind}";
+        return copied == 0 ? text : masked.Append(text.AsSpan(copied)).ToString();
+    }
+
+    /// <summary>Returns what a search for <see cref="Written"/> at every position would find.</summary>
+    public static IEnumerable<Match> MatchesIn(string text)
+    {
+        var next = IsData(text) ? text.Length : 0;
+        while (Core.Match(text, next) is { Success: true, Index: var core })
+        {
+            for (next = Math.Max(next, core - MaxLead); next <= core; )
+            {
+                var match = Written.Match(text, next);
+                next += match.Success ? match.Length : 1;
+                if (match.Success)
+                {
+                    yield return match;
                 }
-            );
+            }
+        }
+    }
 
     /// <summary>Returns every value that a text may contain, also inside longer codes.</summary>
-    public static List<ChangingValue> In(string text) => IsData(text) ? [] : [.. Written.Matches(text).Select(ValueOf)];
+    public static List<ChangingValue> In(string text) => [.. MatchesIn(text).Select(ValueOf)];
 
     /// <summary>Returns the dates and times that the numbers in a text may stand for.</summary>
     public static IEnumerable<ChangingValue> InNumbers(string text)
