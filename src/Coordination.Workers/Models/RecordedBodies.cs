@@ -10,7 +10,7 @@ internal static class RecordedBodies
 {
     /// <summary>A check and an offline replay show how prompts differ, so they need every body.</summary>
     public static bool MayRecognize(StepScheduler step) =>
-        step is { History.HasBodies: true, Settings: { Blocked: null, IsOffline: false } };
+        step is { History.HasLoadedBodies: true, Settings: { Blocked: null, IsOffline: false } };
 
     /// <summary>Returns the recorded request that the current flow is about to make again; null if the call needs its body.</summary>
     public static Request? Recognize(EffectSession session, string digest)
@@ -18,7 +18,7 @@ internal static class RecordedBodies
         var (step, flow) = (session.Scheduler, session.Scheduler.Current);
         lock (step.Gate)
         {
-            if (!MayRecognize(step) || step.History.FindByBody(digest) is not { } equal)
+            if (!MayRecognize(step) || step.History.FindLoadedByBody(digest) is not { } equal)
             {
                 return null;
             }
