@@ -295,6 +295,8 @@ public sealed class TeamInstallation : IAsyncLifetime
         {
             if (input.Note == "listen")
                 return await new Listener().ExecuteAsync(input, context, cancellationToken);
+            if (input.Note == "loop")
+                return input with { Note = await What_a_team_sees.LoopAsync(context, cancellationToken) };
             if (input.Note == "vote")
                 return input with { Note = await Votes.When_a_team_awaits_a_vote.VoteAsync(input, context, cancellationToken) };
             if (input.Note.StartsWith("fallback", StringComparison.Ordinal))

@@ -119,6 +119,28 @@ public sealed class What_a_team_sees(TeamInstallation installation)
     }
 
     [Fact]
+    public async Task Its_own_large_checkpoint_it_reads_again_after_a_long_loop()
+    {
+        var run = await installation.Shop.SubmitAsync(Plan.Named("loop").Step("red", "red-work", new TeamInstallation.Parcel(1, "loop")));
+
+        var ended = await installation.Shop.WaitAsync(run, TeamInstallation.MaxWait, Cancel);
+        ended.Outputs["red"].GetProperty("note").GetString().ShouldBe("continued at 140000");
+    }
+
+    internal static async Task<string> LoopAsync(AgentContext context, CancellationToken cancellationToken)
+    {
+        var first = context.Kept("text", "");
+        for (var text = first; text.Length < 140_000; )
+        {
+            text += await context.Read("page", text.Length, _ => Task.FromResult(Random.Shared.GetHexString(2_000)));
+            await context.KeepAsync("text", text);
+        }
+
+        await context.SleepAsync(TimeSpan.FromMilliseconds(1), cancellationToken);
+        return context.Attempt > 1 ? $"continued at {first.Length}" : throw new TransientFailure("The first attempt fails.");
+    }
+
+    [Fact]
     public async Task A_run_that_an_operator_has_run_again_it_sees_as_the_first()
     {
         var run = await installation.Shop.SubmitAsync(Plan.Named("stopped").Step("slow", "blue-work", new TeamInstallation.Parcel(1)));

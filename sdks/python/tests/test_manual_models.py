@@ -15,7 +15,6 @@ from typing import Any
 
 import pytest
 from agents import Agent, OpenAIChatCompletionsModel, Runner, Tool, function_tool, set_tracing_disabled
-from anthropic import AsyncAnthropic
 from openai import AsyncOpenAI, BadRequestError
 from openai.types.chat import ChatCompletionMessageParam
 from pydantic import BaseModel, Field
@@ -135,31 +134,6 @@ async def work(task: str, ctx: Context) -> str | None:
 @agent("worker.v1")
 async def worker(note: Note, ctx: Context) -> str | None:
     return await work(note.text, ctx)
-
-
-@agent("hoarder.v1")
-async def hoarder(note: Note, ctx: Context) -> str:
-    """Keep 4 MB with the objects of OpenAI and Anthropic, and ask a model with them before and after a wait."""
-    context: Any = await ctx.kept("context", None)
-    openai, anthropic = AsyncOpenAI(**ctx.model("openai")), AsyncAnthropic(**ctx.model("openai"))
-    file = "A line of a file.\n" * 110_000
-    if context is None:
-        task: Any = {"role": "user", "content": note.text}
-        message = (await openai.chat.completions.create(model="gpt-4o", messages=[task])).choices[0].message
-        content = (await anthropic.messages.create(model="claude", max_tokens=9, messages=[task])).content
-        use = next(block for block in content if block.type == "tool_use")
-        result = {"type": "tool_result", "tool_use_id": use.id, "content": file}
-        assert message.tool_calls
-        context = {
-            "openai": [task, message, {"role": "tool", "tool_call_id": message.tool_calls[0].id, "content": file}],
-            "anthropic": [task, {"role": "assistant", "content": content}, {"role": "user", "content": [result]}],
-        }
-        await ctx.keep("context", context)
-    await ctx.read("found", {}, lambda: 1)
-    await openai.chat.completions.create(model="gpt-4o", messages=context["openai"])
-    await anthropic.messages.create(model="claude", max_tokens=9, messages=context["anthropic"])
-    await ctx.sleep(60)
-    return type(context["openai"][1]).__name__
 
 
 @agent("reader.v1")
@@ -287,7 +261,6 @@ SCRIPTS: dict[str, list[Reply]] = {
     "daily": [charging(9, 100), "Done.", charging(9, 100), "Done."],
     "summary": [ProviderError(400, "context_length_exceeded", "Too long."), "In short."],
     "worker": [charging(1, 500), *map(finding, range(64)), "One is paid.", charging(2, 500), "Done."],
-    "hoarder": [finding(1), finding(2), "Read.", "Read."],
     "assistant": [ToolCall("mail_send", {"to": "bob"}), "Sent."],
 }
 
@@ -303,7 +276,7 @@ def host(tmp_path_factory: pytest.TempPathFactory) -> Iterator[TestHost]:
         patch.setenv("COORDINATION_BIN", COMMAND)
         patch.setattr(Context, "model", lambda ctx, _: model(ctx, ctx.agent_type))
         with TestHost(
-            [reader, talker, repeater, daily, summary, thrifty, fixer, assistant, mailer, worker, hoarder],
+            [reader, talker, repeater, daily, summary, thrifty, fixer, assistant, mailer, worker],
             defaults="0.7",
             models=SCRIPTS,
             mcp=folder / "mcp.lock.json",
@@ -346,12 +319,6 @@ def test_a_long_loop_continues_at_its_summary_after_an_approval(host: TestHost) 
     assert shop.charges == [(1, 500), (2, 500)]
     assert len(host.model_requests("worker")) == 68
     assert "Your work so far: One is paid." in last_prompt(host, "worker")[:100]
-
-
-def test_a_checkpoint_holds_megabytes_of_a_providers_messages(host: TestHost) -> None:
-    assert host.run_to_end(host.submit(hoarder, Note(text="Read it."))) == "ChatCompletionMessage"
-
-    assert len(host.model_requests("hoarder")) == 4
 
 
 def test_a_scope_decides_which_calls_of_a_model_are_equal(host: TestHost) -> None:

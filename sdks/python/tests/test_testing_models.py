@@ -2,6 +2,7 @@
 
 import itertools
 import json
+from typing import Any
 
 import pytest
 from anthropic import AsyncAnthropic
@@ -60,6 +61,39 @@ async def asker(call: Call, ctx: Context) -> list[str]:
 @agent("teller.v1")
 async def teller(call: Call, ctx: Context) -> int:
     return ctx.conversation.turn
+
+
+@agent("hoarder.v1")
+async def hoarder(call: Call, ctx: Context) -> str:
+    """Keep 4 MB with the objects of OpenAI and Anthropic, and ask a model with them before and after a wait."""
+    context: Any = await ctx.kept("context", None)
+    openai, anthropic = AsyncOpenAI(**ctx.model("openai")), AsyncAnthropic(**ctx.model("anthropic"))
+    file = "A line of a file.\n" * 110_000
+    if context is None:
+        task: Any = {"role": "user", "content": "Read it."}
+        message = (await openai.chat.completions.create(model="gpt-4o", messages=[task])).choices[0].message
+        content = (await anthropic.messages.create(model="claude", max_tokens=9, messages=[task])).content
+        use = next(block for block in content if block.type == "tool_use")
+        result = {"type": "tool_result", "tool_use_id": use.id, "content": file}
+        assert message.tool_calls
+        context = {
+            "openai": [task, message, {"role": "tool", "tool_call_id": message.tool_calls[0].id, "content": file}],
+            "anthropic": [task, {"role": "assistant", "content": content}, {"role": "user", "content": [result]}],
+        }
+        await ctx.keep("context", context)
+    await ctx.read("found", {}, lambda: 1)
+    await openai.chat.completions.create(model="gpt-4o", messages=context["openai"])
+    await anthropic.messages.create(model="claude", max_tokens=9, messages=context["anthropic"])
+    await ctx.sleep(60)
+    return type(context["openai"][1]).__name__
+
+
+def test_a_checkpoint_holds_megabytes_of_the_providers_own_messages() -> None:
+    replies: list[Reply] = [ToolCall("read", {"file": "a"}), "Read."]
+    with TestHost([hoarder], defaults="0.7", models={"openai": replies, "anthropic": replies}) as host:
+        assert host.run_to_end(host.submit(hoarder, Call(format="", stream=False))) == "ChatCompletionMessage"
+
+        assert [len(host.model_requests(backend)) for backend in ("openai", "anthropic")] == [2, 2]
 
 
 def test_each_format_carries_text_and_tool_calls_whole_and_streamed() -> None:

@@ -21,14 +21,22 @@ internal sealed class CopyComparison
 
     private readonly HashSet<object> seen = new(ReferenceEqualityComparer.Instance);
 
-    private CopyComparison() { }
+    /// <summary>Whether a value is compared with itself, to find the members that change between two reads.</summary>
+    private readonly bool isSelf;
+
+    private CopyComparison(bool isSelf) => this.isSelf = isSelf;
 
     /// <summary>Returns the pointers of the members that differ.</summary>
     public static IEnumerable<string> Differences(object original, object? copy, Type type) =>
-        new CopyComparison().Compare(original, copy, type, "");
+        new CopyComparison(ReferenceEquals(original, copy)).Compare(original, copy, type, "");
 
     private IEnumerable<string> Compare(object? original, object? copy, Type type, string pointer)
     {
+        if (!isSelf && ReferenceEquals(original, copy))
+        {
+            return [];
+        }
+
         if (IsNull(original) || IsNull(copy))
         {
             return IsNull(original) == IsNull(copy) ? [] : [pointer];

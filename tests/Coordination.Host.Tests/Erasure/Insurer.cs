@@ -181,6 +181,7 @@ internal sealed class Insurer(WebApplication app, DbConnection connection, Direc
             await context.CallAsync<string>($"pay-{name}", "clerk", new Job(name, "pay", name.PadRight(300_000, '.')), cancellationToken);
             await context.VoteAsync<Verdict>($"review-{name}", "claims", $"Pay {name}?", input, cancellationToken);
             await context.KeepAsync($"state-{name}", name);
+            await context.KeepAsync($"context-{name}", name.PadRight(100_000, '.'));
             context.Show($"claim-{name}", name);
             // A result of this size splits the run.
             return name.PadRight(9_000, '.');

@@ -19,7 +19,7 @@ public sealed class A_loop_that_drops_its_past
     [Fact]
     public Task Loads_as_many_records_at_its_last_approval_as_at_its_third() => LoadsAsMuchAsync(servers: null);
 
-    [Fact, Trait("needs", "servers")]
+    [Fact, Trait("needs", "servers"), Trait("tier", "wide")]
     public async Task Loads_as_many_records_on_servers()
     {
         var broker = await (await TestServers.Rabbit(Token)).NewVirtualHostAsync(Token);
@@ -27,7 +27,7 @@ public sealed class A_loop_that_drops_its_past
         await LoadsAsMuchAsync(c => c.UseRabbitMq($"{broker}").UsePostgres(database));
     }
 
-    [Fact]
+    [Fact, Trait("tier", "wide")]
     public async Task Does_not_load_the_calls_that_preceded_its_first_wait()
     {
         var agent = new CodingAgent(rounds: 400, patchEvery: 400);
@@ -171,7 +171,7 @@ public sealed class A_loop_that_drops_its_past
         depot.Recalled.Distinct().Count().ShouldBe(100);
     }
 
-    [Fact]
+    [Fact, Trait("tier", "wide")]
     public async Task Replays_from_its_start_after_a_deployment_that_no_longer_reads_its_checkpoint()
     {
         var (shipped, skips) = (new ConcurrentQueue<int>(), true);
@@ -187,7 +187,7 @@ public sealed class A_loop_that_drops_its_past
         shipped.ShouldBe(Enumerable.Range(0, 100));
     }
 
-    [Fact]
+    [Fact, Trait("tier", "wide")]
     public async Task Is_held_if_a_deployment_changes_a_call_after_its_checkpoint_and_ends_after_the_rollback()
     {
         var (shipped, carrier) = (new ConcurrentQueue<int>(), "post");

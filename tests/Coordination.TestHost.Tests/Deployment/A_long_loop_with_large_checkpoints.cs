@@ -16,7 +16,7 @@ public sealed class A_long_loop_with_large_checkpoints : IDisposable
     public void Dispose() => root.Delete(recursive: true);
 
     /// <summary>Its checkpoints have 100 MB together, which no export holds.</summary>
-    [Fact]
+    [Fact, Trait("tier", "wide")]
     public async Task Is_exported_and_passes_the_check_of_a_deployment()
     {
         var folder = Path.Combine(root.FullName, "in-flight");

@@ -39,6 +39,24 @@ def record(value: Any) -> Json:
     return {_TAG: name_of(kind)} | _members(value)
 
 
+def record_checkpoint(value: Any) -> Json:
+    """Write a value whose models come back with the same unset fields, which a provider's client does not send.
+
+    A result needs no such mark, because its first execution gets the restored form too.
+    """
+    written = record(value)
+    open_values = [written]
+    while open_values:
+        item = open_values.pop()
+        if isinstance(item, dict):
+            open_values.extend(item.values())
+            if _TAG in item and "set" in item:
+                item["exact"] = True
+        elif isinstance(item, list):
+            open_values.extend(item)
+    return written
+
+
 def restore(written: Json) -> Any:
     """Read what `record` has written."""
     if isinstance(written, list):
@@ -165,6 +183,10 @@ def _instance(kind: Any, fields: dict[str, Any], written: JsonObject) -> Any:
     if issubclass(kind, BaseModel):
         model = kind.model_construct(set(written["set"]), **fields)
         object.__setattr__(model, "__pydantic_private__", restore(written["private"]) or model.__pydantic_private__)
+        if written.get("exact"):
+            # The classes of OpenAI and Anthropic count every given field as set, and know some only by their aliases.
+            vars(model).update({name: field for name, field in fields.items() if name in kind.model_fields})
+            object.__setattr__(model, "__pydantic_fields_set__", set(written["set"]))
         return model
     if issubclass(kind, tuple):
         return kind(**fields)

@@ -475,7 +475,7 @@ class Context:
 
     async def keep(self, name: str, value: object) -> None:
         """Save a checkpoint of up to 8 MB. It must have all that later code needs of the earlier calls."""
-        await current_scope().request("keep", name=name, value=_values.record(value))
+        await current_scope().request("keep", name=name, value=_values.record_checkpoint(value))
 
     def show(self, name: str, value: object) -> None:
         """Publish a value of up to 64 KB, which callers and the monitor read while the run goes on or waits."""
