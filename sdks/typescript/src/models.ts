@@ -92,6 +92,8 @@ export function requestOf(input: string | URL | Request, { method = 'GET', body,
 /** One request to the gateway, with the parts of its answer that the client has not read. */
 class Call {
   readonly #parts: string[] = []
+  /** The parts of a large batch of embeddings, which are no stream. */
+  readonly #head: string[] = []
   readonly #pending: Pending<{ body: string; requestId?: string | null; isStream?: boolean }>
   readonly #signal: AbortSignal | null | undefined
   #requestId: string | null | undefined
@@ -103,6 +105,7 @@ class Call {
     this.#pending = scope.open('model', request, {
       body,
       onPart: (text, requestId) => {
+        if (request.format === 'embeddings') return void this.#head.push(text)
         this.#pending.hasParts = true
         this.#requestId = requestId
         this.#parts.push(text)
@@ -128,7 +131,8 @@ class Call {
     if (this.#parts.length > 0) return this.#streamed(isProviderClient)
     // An older gateway does not say what the request has asked for.
     const { body, isStream = (JSON.parse(this.#pending.options.body!) as JsonObject).stream } = await this.#pending.result
-    return isStream ? this.#streamed(isProviderClient) : new Response(body, { headers: this.#headers('application/json') })
+    if (isStream) return this.#streamed(isProviderClient)
+    return new Response(this.#head.splice(0).join('') + body, { headers: this.#headers('application/json') })
   }
 
   #streamed(isProviderClient: boolean): Response {

@@ -27,8 +27,8 @@ const CALLBACK_GRACE_MS = 5000
 class TooLarge extends RangeError {
   readonly bytes: number
 
-  constructor(bytes: number) {
-    super(`A request has ${bytes} bytes of JSON. The limit is ${MAX_REQUEST_BYTES}.`)
+  constructor(bytes: number, remedy: string) {
+    super(`A request has ${bytes} bytes of JSON. The limit is ${MAX_REQUEST_BYTES}. ${remedy}`)
     this.bytes = bytes
   }
 }
@@ -252,7 +252,7 @@ export class Scope {
     // Encoding now throws in the caller, and keeps later changes of the arguments out of the request.
     const line = encode({ op, ...members, id: this.#lastId + 1, after: flow?.scope === this ? flow.after : 0 })
     const bytes = Buffer.byteLength(line)
-    if (bytes > MAX_REQUEST_BYTES) throw new TooLarge(bytes)
+    if (bytes > MAX_REQUEST_BYTES) throw new TooLarge(bytes, 'Store large values elsewhere, and pass a reference.')
     if (!this.#silent) {
       this.#batch.push(line)
       this.guards.requested(op)
@@ -300,7 +300,8 @@ export class Scope {
   #describe(body: string | undefined): JsonObject {
     if (body === undefined || !this.bodies || !body.isWellFormed()) return { body }
     // UTF-8 has at most three bytes for each unit of a string.
-    if (body.length > MAX_REQUEST_BYTES / 3 && Buffer.byteLength(body) > MAX_REQUEST_BYTES) throw new TooLarge(Buffer.byteLength(body))
+    if (body.length > MAX_REQUEST_BYTES / 3 && Buffer.byteLength(body) > MAX_REQUEST_BYTES)
+      throw new TooLarge(Buffer.byteLength(body), "Shorten the prompt, or pass large files by their URL or the provider's id.")
     return { digest: this.#digests.of(body) }
   }
 

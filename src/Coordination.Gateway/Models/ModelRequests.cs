@@ -81,11 +81,8 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
     private async Task<Answer> CallAsync(RemoteRequest request)
     {
         var (json, session) = (request.Json, request.Context.Session);
-        var wire = new WireRequest(
-            WireFormat.Named(json.Text("format")),
-            BodyOf(request),
-            request.Execution.State(() => new KnownMessages())
-        );
+        var bytes = BodyOf(request);
+        var wire = new WireRequest(WireFormat.Named(json.Text("format")), bytes, request.Execution.State(() => new KnownMessages()));
         ToolContainment.RequireExempt(session, wire.ToolsOtherThan(json.Texts("guardedTools")));
         var options = OptionsOf(request);
         if (session.Defaults.JudgesOfferedTools)
@@ -104,6 +101,12 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
             wire.FunctionsWithParameters().Intersect(json.Texts("unscopedTools")),
             "Name the arguments that identify its effect in its option scope. If one effect per step is right, set its option once."
         );
+        if (BatchedEmbeddings.Of(request, wire, bytes, backends.IsScripted) is { } batches)
+        {
+            var joined = await batches.CallAsync(batch => ModelFor(request, new WireCall(batch, options)));
+            return new(joined.Body, joined.RequestId, IsStream: false);
+        }
+
         var answered = ReportUnjournaledTools(request, wire);
         var relay = new StreamRelay(request, wire, keepsEvents: session.Defaults.HonorsClientOptions);
         var call = new WireCall(wire, options)
@@ -113,12 +116,7 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
             Digest = request.Body is null || answered is null ? null : (RecognizedCalls.DigestOf(request), wire.Summary(answered)),
             Recorded = request.Recorded,
         };
-        Action<string> refuse = refusal => Refuse(session, refusal);
-        using var model = request.Context.Model(
-            json.Member("backend") is null && json.TextOrNull("address") is { } address
-                ? backends.ClientAt(address, call, session.Defaults, refuse)
-                : backends.ClientFor(json.Text("backend"), call, session.Defaults, refuse)
-        );
+        using var model = ModelFor(request, call);
         List<AIContent> contents = [];
         RecordedBody body;
         if (wire.IsStreamed)
@@ -134,6 +132,17 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
 
         OpenToolCalls.Of(request).Note(contents);
         return new(body.Body, body.RequestId, wire.IsStreamed);
+    }
+
+    private IChatClient ModelFor(RemoteRequest request, WireCall call)
+    {
+        var (json, session) = (request.Json, request.Context.Session);
+        Action<string> refuse = refusal => Refuse(session, refusal);
+        return request.Context.Model(
+            json.Member("backend") is null && json.TextOrNull("address") is { } address
+                ? backends.ClientAt(address, call, session.Defaults, refuse)
+                : backends.ClientFor(json.Text("backend"), call, session.Defaults, refuse)
+        );
     }
 
     /// <summary>The value of the request.</summary>

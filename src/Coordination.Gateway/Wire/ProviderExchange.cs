@@ -36,6 +36,7 @@ internal sealed class ProviderExchange(ModelServer server, ClientOptions options
     private Stream? content;
     private bool followsReturn;
     private int received;
+    private string remedy = ModelCall.ShorterAnswer;
 
     public string? RequestId { get; private set; }
 
@@ -46,6 +47,7 @@ internal sealed class ProviderExchange(ModelServer server, ClientOptions options
     public async Task SendAsync(HttpClient http, WireFormat format, byte[] body)
     {
         using var message = MessageFor(format, body);
+        remedy = format == WireFormat.Embeddings ? ModelCall.FewerEmbeddings : remedy;
         try
         {
             response = await http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, Limit());
@@ -193,7 +195,7 @@ internal sealed class ProviderExchange(ModelServer server, ClientOptions options
         return (received += unread.Length) <= MaxCharacters
             ? !unread.IsEmpty
             : throw new CallFailedException(
-                new(Certain: false, Retryable: false, ReasonCode.ContractInvalid, $"The answer exceeds {MaxCharacters >> 20} MB.")
+                new(Certain: false, Retryable: false, ReasonCode.ContractInvalid, $"The answer exceeds {MaxCharacters >> 20} MB. {remedy}")
             );
     }
 

@@ -213,6 +213,9 @@ internal sealed record ModelCall(PriceLookup Lookup, int? MaxOutputTokens, Model
         "Limit the output tokens, or ask for fewer or smaller files. To generate a large file, call the provider in an effect that stores the file "
         + "and returns its id.";
 
+    /// <summary>The same for embeddings.</summary>
+    public const string FewerEmbeddings = "Send fewer inputs in one call, or ask for fewer dimensions.";
+
     /// <summary>Without a limit, an answer is expected to have this many tokens. A limit per minute is corrected by the real usage afterwards.</summary>
     private const int UsualOutput = 500;
 

@@ -78,7 +78,10 @@ class _Call:
         self._translate = translate
         self._parts: deque[JsonObject] = deque()
         self._changed = asyncio.Event()
-        self._pending = current_scope().open("model", request, on_part=self._add, body=body)
+        self._head: deque[JsonObject] = deque()
+        """The parts of a large batch of embeddings, which are no stream."""
+        on_part = self._head.append if request["format"] == "embeddings" else self._add
+        self._pending = current_scope().open("model", request, on_part=on_part, body=body)
         self._pending.future.add_done_callback(lambda _: self._changed.set())
 
     async def begin(self) -> dict[str, str]:
@@ -102,6 +105,8 @@ class _Call:
                 yield self._parts.popleft()["text"].encode()
         except Failure as failure:
             raise self._translate(failure) from None
+        while self._head:
+            yield self._head.popleft()["text"].encode()
         yield arrived["body"].encode()
 
     async def aclose(self) -> None:

@@ -59,6 +59,9 @@ class Write(Protocol):
 class RequestTooLarge(ValueError):
     """The connection does not carry a request of this size."""
 
+    def __init__(self, size: int, remedy: str) -> None:
+        super().__init__(f"A request has {size} bytes of JSON. The limit is {_MAX_REQUEST_BYTES}. {remedy}")
+
 
 def current_scope() -> "Scope":
     scope = SCOPE.get()
@@ -293,7 +296,9 @@ class Scope:
         if self.bodies is None:
             return {"body": body.decode()}
         if len(body) > _MAX_REQUEST_BYTES:
-            raise RequestTooLarge(f"A request has {len(body)} bytes of JSON. The limit is {_MAX_REQUEST_BYTES}.")
+            raise RequestTooLarge(
+                len(body), "Shorten the prompt, or pass large files by their URL or the provider's id."
+            )
         return {"digest": hashlib.sha256(body).hexdigest()}
 
     def deliver(self, message: JsonObject) -> None:
@@ -382,7 +387,7 @@ class Scope:
         # Encoding now raises in the caller, and keeps later changes of the arguments out of the request.
         line = encode({"op": op, **request, "id": self._last_id + 1, "after": AFTER.get()})
         if len(line) > _MAX_REQUEST_BYTES:
-            raise RequestTooLarge(f"A request has {len(line)} bytes of JSON. The limit is {_MAX_REQUEST_BYTES}.")
+            raise RequestTooLarge(len(line), "Store large values elsewhere, and pass a reference.")
         self._last_id += 1
         if not self.closed:
             self._batch.append(line)

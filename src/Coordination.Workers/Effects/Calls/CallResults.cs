@@ -69,7 +69,7 @@ internal sealed class CallResults(StepJournal journal)
         intent.Model?.Operation switch
         {
             null => "Return what is small and can be written as JSON, for example a reference.",
-            ModelCall.EmbeddingOperation => "Send fewer inputs in one call, or ask for fewer dimensions.",
+            ModelCall.EmbeddingOperation => ModelCall.FewerEmbeddings,
             _ => ModelCall.ShorterAnswer,
         };
 

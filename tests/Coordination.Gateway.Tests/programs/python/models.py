@@ -137,4 +137,22 @@ async def talker(line: Line, ctx: Context) -> str:
     return f"{conversation.key} {conversation.turn} {count} {answer}"
 
 
-serve([asker, impatient, racer, talker], backends=[Backend("narrow", max_concurrency=1)])
+class Batch(Model):
+    inputs: int
+    encoding: str
+
+
+@agent("embedder.v1")
+async def embedder(batch: Batch, ctx: Context) -> str:
+    """Checks the order by each vector's first number, and sleeps, so that the step replays."""
+    from openai import AsyncOpenAI
+
+    options: Any = {"encoding_format": "float"} if batch.encoding == "float" else {}
+    texts = [str(number) for number in range(batch.inputs)]
+    answer = await AsyncOpenAI(**ctx.model("main")).embeddings.create(model="first", input=texts, **options)
+    await ctx.sleep(3_600)
+    in_order = sum(one.index == number == one.embedding[0] for number, one in enumerate(answer.data))
+    return f"{in_order} in order, {len(answer.data[-1].embedding)} dimensions, {answer.usage.total_tokens} tokens"
+
+
+serve([asker, embedder, impatient, racer, talker], backends=[Backend("narrow", max_concurrency=1)])

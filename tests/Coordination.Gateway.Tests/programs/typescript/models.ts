@@ -92,4 +92,15 @@ const talker = agent('talker.v1', { input: Line }, async ({ text }, ctx) => {
   return `${conversation.key} ${conversation.turn} ${count} ${answer}`
 })
 
-await serve([asker, hasty, impatient, racer, talker], { backends: [{ name: 'narrow', maxConcurrency: 1 }] })
+/** Checks the order by each vector's first number, and sleeps, so that the step replays. */
+const embedder = agent('embedder.v1', { input: z.object({ inputs: z.int(), encoding: z.string() }) }, async (batch, ctx) => {
+  const { default: OpenAI } = await import('openai')
+  const input = Array.from({ length: batch.inputs }, (_, number) => String(number))
+  const format = batch.encoding === 'float' ? { encoding_format: 'float' as const } : {}
+  const { data, usage } = await new OpenAI(ctx.model('main')).embeddings.create({ model: 'first', input, ...format })
+  await ctx.sleep(HOUR)
+  const inOrder = data.filter(({ index, embedding }, number) => index === number && embedding[0] === number)
+  return `${inOrder.length} in order, ${data.at(-1)!.embedding.length} dimensions, ${usage.total_tokens} tokens`
+})
+
+await serve([asker, embedder, hasty, impatient, racer, talker], { backends: [{ name: 'narrow', maxConcurrency: 1 }] })
