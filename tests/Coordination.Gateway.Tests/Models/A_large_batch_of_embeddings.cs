@@ -18,7 +18,8 @@ public sealed class A_large_batch_of_embeddings(ModelHosts hosts) : IClassFixtur
     [Theory, MemberData(nameof(Encodings)), Trait("tier", "wide")]
     public async Task Succeeds_at_the_largest_size_that_OpenAI_allows(string sdk, string encoding)
     {
-        var host = await hosts.OfAsync(Sdk.Named(sdk).Models, request => VectorsFor(request, dimensions: 3_072));
+        await using var host = await ModelHost.StartAsync(Sdk.Named(sdk).Models, timeoutSeconds: 180);
+        host.Begin(request => VectorsFor(request, dimensions: 3_072));
 
         (await EmbedAsync(host, new(2_048, encoding))).ShouldBe("2048 in order, 3072 dimensions, 2048 tokens");
 

@@ -44,7 +44,7 @@ internal sealed class ModelHost : IAsyncDisposable
     public Uri Endpoint => provider.Endpoint;
 
     /// <summary>A server takes the provider's place for the backend <c>main</c>.</summary>
-    public static async Task<ModelHost> StartAsync(string[] command, Uri? server = null)
+    public static async Task<ModelHost> StartAsync(string[] command, Uri? server = null, int timeoutSeconds = 40)
     {
         var (host, output) = (new ModelHost(), TextWriter.Synchronized(Console.Error));
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(90));
@@ -86,7 +86,11 @@ internal sealed class ModelHost : IAsyncDisposable
                     .Services.AddSingleton(new ModelBackends(variables))
                     .AddModelPrice("first", ModelPrice.FromUsd(input: 10, output: 100))
                     .AddRemoteAgents(host.program),
-            new TestHostOptions { Timeout = TimeSpan.FromSeconds(40), Defaults = RemoteDefaults.NamedBy(host.program)?.Release },
+            new TestHostOptions
+            {
+                Timeout = TimeSpan.FromSeconds(timeoutSeconds),
+                Defaults = RemoteDefaults.NamedBy(host.program)?.Release,
+            },
             limit.Token
         );
         return host;

@@ -71,8 +71,9 @@ public sealed class RunEndingTests
     [Trait("req", "CTR-09")]
     public void What_is_too_large_for_the_order_to_undo_ends_the_run_instead_of_holding_it()
     {
-        static string Text(int kb) => $$"""{"text":"{{new string('x', kb * 1024)}}"}""";
-        var run = new RunScript(Of(Undoable("a") with { Input = Json(Text(120)) }, Step("b", "a")));
+        // Only the values of members can be stored beside the message.
+        var input = Json($$"""{"{{new string('n', 120 * 1024)}}":1}""");
+        var run = new RunScript(Of(Undoable("a") with { Input = input }, Step("b", "a")));
 
         run.Complete("a", Text(190)).FailStep("b").Undoing.ShouldBeEmpty();
 
@@ -80,6 +81,20 @@ public sealed class RunEndingTests
         failed.Reason.ShouldBe(ReasonCode.CompensationFailed);
         failed.NotCompensated.ShouldBe(["a"]);
         run.Timers.ShouldBeEmpty();
+    }
+
+    [Fact]
+    [Trait("req", "BKP-13")]
+    public void An_input_that_does_not_fit_beside_the_output_reaches_the_compensation_by_reference()
+    {
+        var run = new RunScript(Of(Undoable("a") with { Input = Json(Text(120)) }, Step("b", "a")));
+
+        run.Complete("a", Text(190)).FailStep("b").Undoing.ShouldBe(["a/2"]);
+
+        var order = run.Last.OfType<RunAction.Compensate>().Single();
+        var (hash, body) = order.Bodies.ShouldHaveSingleItem();
+        body.Length.ShouldBe((120 * 1024) + 2);
+        BodyReference.Of(order.LightInput!.Value.GetProperty("text")).ShouldBe(new BodyReference(hash, body.Length));
     }
 
     [Fact]
@@ -316,4 +331,6 @@ public sealed class RunEndingTests
 
         run.Terminal.ShouldHaveSingleItem().ShouldBeOfType<RunCancelled>().NotCompensated.ShouldBeEmpty();
     }
+
+    private static string Text(int kb) => $$"""{"text":"{{new string('x', kb * 1024)}}"}""";
 }

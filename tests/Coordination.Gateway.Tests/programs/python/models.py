@@ -1,6 +1,7 @@
 """The agents that call models through the providers' own clients."""
 
 import asyncio
+import json
 from collections.abc import AsyncIterator
 from importlib import import_module
 from typing import Any, Literal
@@ -149,10 +150,14 @@ async def embedder(batch: Batch, ctx: Context) -> str:
 
     options: Any = {"encoding_format": "float"} if batch.encoding == "float" else {}
     texts = [str(number) for number in range(batch.inputs)]
-    answer = await AsyncOpenAI(**ctx.model("main")).embeddings.create(model="first", input=texts, **options)
+    embeddings = AsyncOpenAI(**ctx.model("main")).embeddings
+    raw = await embeddings.with_raw_response.create(model="first", input=texts, **options)
     await ctx.sleep(3_600)
-    in_order = sum(one.index == number == one.embedding[0] for number, one in enumerate(answer.data))
-    return f"{in_order} in order, {len(answer.data[-1].embedding)} dimensions, {answer.usage.total_tokens} tokens"
+    # The client takes 15 seconds to build its model of six million floats, also without a gateway.
+    answer = json.loads(raw.text) if batch.encoding == "float" else raw.parse().model_dump()
+    data, tokens = answer["data"], answer["usage"]["total_tokens"]
+    in_order = sum(one["index"] == number == one["embedding"][0] for number, one in enumerate(data))
+    return f"{in_order} in order, {len(data[-1]['embedding'])} dimensions, {tokens} tokens"
 
 
 serve([asker, embedder, impatient, racer, talker], backends=[Backend("narrow", max_concurrency=1)])
