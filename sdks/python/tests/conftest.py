@@ -29,9 +29,9 @@ def protocol(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) ->
     messages: list[tuple[str, Any]] = []
     write, handle = Worker._write, Worker._handle
 
-    def writing(worker: Worker, line: bytes) -> None:
+    def writing(worker: Worker, line: bytes, body: bytes = b"") -> None:
         messages.append(("fromProgram", json.loads(line)))
-        write(worker, line)
+        write(worker, line, body)
 
     def handling(worker: Worker, message: dict[str, Any]) -> None:
         messages.append(("fromGateway", dict(message)))
