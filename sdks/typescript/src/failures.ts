@@ -62,6 +62,18 @@ export function isConnectFault(error: unknown): boolean {
   return networkFacts(error)?.kind === 'connect'
 }
 
+export const MAX_REQUEST_BYTES = 48 * 1024 * 1024
+
+/** The connection does not carry a request of this size. */
+export class TooLarge extends RangeError {
+  readonly bytes: number
+
+  constructor(bytes: number, remedy: string) {
+    super(`A request has ${bytes} bytes of JSON. The limit is ${MAX_REQUEST_BYTES}. ${remedy}`)
+    this.bytes = bytes
+  }
+}
+
 /** Describes what has ended a scope's code. */
 export function toWire(error: unknown, signal: AbortSignal): JsonObject {
   const isError = error instanceof Error
@@ -89,7 +101,8 @@ function ownFacts(error: unknown, seen = new Set<unknown>()): JsonObject | undef
   if (error instanceof Failure && numberOf(error) !== undefined) return { ref: numberOf(error) }
   if (error instanceof NotStarted) return { kind: 'notStarted' }
   if (error instanceof InvalidInput) return { kind: 'input' }
-  if (error instanceof SchemaError || error instanceof JsonError) return { kind: 'value', message: writable(error.message) }
+  if (error instanceof SchemaError || error instanceof JsonError || error instanceof TooLarge)
+    return { kind: 'value', message: writable(error.message) }
   if (error instanceof Failure) {
     const facts = { message: writable(error.message), code: typeof error.code === 'string' ? error.code : undefined }
     if (error instanceof PermanentFailure) return { kind: 'permanent', ...facts }

@@ -6,7 +6,7 @@ import timers from 'node:timers'
 import { behaviorsOf, type Behavior } from './defaults.ts'
 import { BodyDigests } from './digests.ts'
 import { CoordinationError, PermanentFailure, Suspended } from './errors.ts'
-import { Aborted, callFacts, fromWire, toWire, Unrecordable } from './failures.ts'
+import { Aborted, callFacts, fromWire, MAX_REQUEST_BYTES, TooLarge, toWire, Unrecordable } from './failures.ts'
 import { AWAIT_ALL, Guards } from './guards.ts'
 import { Hazards } from './hazards.ts'
 import { encode, INEXACT, type JsonObject } from './json.ts'
@@ -19,19 +19,9 @@ import { UnrecordedWork } from './unrecorded.ts'
 // A test may replace the timers later.
 const { setImmediate, setTimeout } = timers
 
-const MAX_REQUEST_BYTES = 48 * 1024 * 1024
 const MAX_REFUSALS = 100
 /** How long a function may go on after one of its callbacks has thrown. It may be waiting for that very callback. */
 const CALLBACK_GRACE_MS = 5000
-
-class TooLarge extends RangeError {
-  readonly bytes: number
-
-  constructor(bytes: number, remedy: string) {
-    super(`A request has ${bytes} bytes of JSON. The limit is ${MAX_REQUEST_BYTES}. ${remedy}`)
-    this.bytes = bytes
-  }
-}
 
 /** Where the running code is. */
 export interface Flow {

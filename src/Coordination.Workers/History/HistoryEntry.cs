@@ -223,7 +223,7 @@ internal enum AmendmentKind
     /// <summary>A replay need not make them again, but gets their results if it does.</summary>
     Excused,
 
-    /// <summary>They match nothing any more: an answer no longer counts, and a change of a shared record is undone.</summary>
+    /// <summary>They match nothing any more: an answer or a checkpoint no longer counts, and a change of a shared record is undone.</summary>
     Withdrawn,
 
     /// <summary>The step was held for their absence, so a replay must make them again even without strict replay.</summary>

@@ -21,6 +21,9 @@ internal class ScopeReplay
     private readonly List<PendingCall> postponed = [];
     private readonly List<HistoryEntry> staged = [];
 
+    /// <summary>The checkpoints that a flow has not continued at, and that no recorded request follows.</summary>
+    private readonly List<RequestState> unfollowed = [];
+
     /// <summary>The checkpoints at the ends of dropped spans that the code has not skipped yet. The replay cannot end without them.</summary>
     private readonly List<RequestState> unskipped;
 
@@ -181,6 +184,34 @@ internal class ScopeReplay
 
         step.Delivered?.Invoke(checkpoint);
         return skipped;
+    }
+
+    /// <summary>Notes the checkpoints after the one at which a flow continues.</summary>
+    public void PassOver(IEnumerable<RequestState> checkpoints)
+    {
+        if (WithdrawsLeftOut && checkpoints.Where(Matcher.IsUnmatched).ToList() is [_, ..] passed)
+        {
+            HashSet<int?> followed =
+            [
+                .. Matcher.Recorded.SelectMany(state => (int?[])[state.Request.After, state.Request.AfterCheckpoint]),
+            ];
+            unfollowed.AddRange(passed.Where(checkpoint => !followed.Contains(checkpoint.Number)));
+        }
+    }
+
+    /// <summary>
+    /// Withdraws those that the code has not saved again before a new request. That request would seem to follow them, so a later replay would
+    /// continue at a state that this execution has never had.
+    /// </summary>
+    public void WithdrawOvertaken()
+    {
+        if (unfollowed.Count > 0)
+        {
+            var overtaken = unfollowed.FindAll(Matcher.IsUnmatched);
+            Withdraw(overtaken);
+            undelivered.ExceptWith(overtaken);
+            unfollowed.Clear();
+        }
     }
 
     public void Append(HistoryEntry entry)

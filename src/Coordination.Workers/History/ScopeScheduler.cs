@@ -107,6 +107,7 @@ internal sealed partial class ScopeScheduler
             return new RequestState(request with { Number = 0 }, []);
         }
 
+        Replay.WithdrawOvertaken();
         if (Replay.Matcher.TakeSuperseded() is { } superseded)
         {
             Replay.Amend(AmendmentKind.Withdrawn, [superseded]);

@@ -55,6 +55,16 @@ public sealed class A_replay_of_model_calls
         host.Provider.Requests.Count.ShouldBe(Ways.Sum(one => one.Calls) + 1);
     }
 
+    [Theory, MemberData(nameof(Sdks)), Trait("tier", "wide")]
+    public async Task Never_begins_for_a_prompt_above_the_limit_whose_run_names_the_remedy(string sdk)
+    {
+        await using var host = await StartAsync(sdk);
+        var run = await host.Test.Runs.SubmitAsync(Researcher, new("plain", Rounds: 1, Characters: 40_000_000), cancellationToken: Token);
+
+        (await host.Test.RunToEndAsync(run.RunId, Token)).Detail.ShouldNotBeNull().ShouldContain("Shorten the prompt");
+        host.Provider.Requests.ShouldBeEmpty();
+    }
+
     private static string Answer(int round) => $$"""{"round": {{round}}}""";
 
     private static Task<MeteredHost> StartAsync(string sdk) =>

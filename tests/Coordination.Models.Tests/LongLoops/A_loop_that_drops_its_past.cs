@@ -211,6 +211,42 @@ public sealed class A_loop_that_drops_its_past
         shipped.ShouldBe(Enumerable.Range(0, 100));
     }
 
+    [Theory, InlineData(10), InlineData(20), Trait("tier", "wide")]
+    public async Task Forgets_a_checkpoint_that_a_deployment_has_gone_on_without(int laterInterval)
+    {
+        var (shipped, starts, interval) = (new ConcurrentQueue<int>(), new ConcurrentQueue<int>(), 3);
+        await using var embedded = await Embedded.StartAsync();
+        var run = await embedded.SubmitAsync(async context =>
+        {
+            starts.Enqueue(context.Kept("next", 0));
+            for (var number = starts.Last(); number < 12; number++)
+            {
+                await context.Effect(Ship, new { number }, (_, _) => Task.Run(() => shipped.Enqueue(number), Token));
+                if (number == 7)
+                    await context.AskPersonAsync<bool>("go-on", new("Go on?"));
+                if ((number + 1) % interval != 0)
+                    continue;
+                await context.Read("summary", new { number }, _ => Task.FromResult(number));
+                await context.KeepAsync("next", number + 1);
+                if (number == 5)
+                {
+                    // Nothing follows this checkpoint, so the next attempt continues at the one before it.
+                    interval = laterInterval;
+                    throw new TransientFailure("The worker is replaced.");
+                }
+            }
+
+            return $"{await context.AskPersonAsync<bool>("close", new("Close the order?"))}";
+        });
+
+        await embedded.AnswerAsync(run, true);
+        await embedded.AnswerAsync(run, true);
+
+        (await embedded.OutputAsync(run)).ShouldBe("True");
+        shipped.ShouldBe(Enumerable.Range(0, 12));
+        starts.ShouldNotContain(6);
+    }
+
     [Fact]
     public async Task Goes_on_in_a_continuation_of_its_run()
     {

@@ -11,7 +11,7 @@ from uuid import UUID
 from pydantic import ValidationError
 
 from . import _thrown
-from ._json import JsonObject, dump, encode, load, members, milliseconds
+from ._json import JsonObject, RequestTooLarge, dump, encode, load, members, milliseconds
 from ._values import Unrecordable
 from .errors import ChildRunFailure, EffectFailure, Failure, InvalidRequest, PermanentFailure, TransientFailure
 
@@ -120,6 +120,8 @@ def _own_facts(error: BaseException) -> JsonObject:
             case TransientFailure():
                 wait = milliseconds(getattr(cause, "retry_after", None))
                 return members(kind="transient", retryAfterMs=wait) | _declaration(cause)
+            case RequestTooLarge():
+                return {"kind": "value", "message": str(cause)}
             case BaseExceptionGroup():
                 return next(filter(None, map(_own_facts, cause.exceptions)), {})
     return {}

@@ -13,8 +13,17 @@ JsonObject: TypeAlias = dict[str, Any]
 Duration: TypeAlias = timedelta | float
 """A number counts seconds."""
 
+MAX_REQUEST_BYTES = 48 * 1024 * 1024
+
 # By default, Pydantic would silently write NaN as null. This way `encode` refuses it.
 _ANY: TypeAdapter[Any] = TypeAdapter(Any, config=ConfigDict(ser_json_inf_nan="constants"))
+
+
+class RequestTooLarge(ValueError):
+    """The connection does not carry a request of this size."""
+
+    def __init__(self, size: int, remedy: str) -> None:
+        super().__init__(f"A request has {size} bytes of JSON. The limit is {MAX_REQUEST_BYTES}. {remedy}")
 
 
 @lru_cache(maxsize=512)

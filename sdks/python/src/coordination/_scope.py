@@ -13,7 +13,7 @@ from weakref import WeakKeyDictionary, WeakSet
 from . import _defaults, _failures
 from ._activation import Activity
 from ._hazards import Hazards
-from ._json import Json, JsonObject, encode
+from ._json import MAX_REQUEST_BYTES, Json, JsonObject, RequestTooLarge, encode
 from ._unrecorded import UnrecordedWork
 from ._values import Unrecordable
 from .errors import CoordinationError, PermanentFailure
@@ -34,7 +34,6 @@ TIME_LIMITS: ContextVar[tuple[TimeLimit, ...]] = ContextVar("coordination.time_l
 DURABLE_LIMIT: ContextVar[str | None] = ContextVar("coordination.durable_limit", default=None)
 """The name of the enclosing `ctx.timeout`."""
 
-_MAX_REQUEST_BYTES = 48 * 1024 * 1024
 _NULLABLE = {"value", "args", "input", "payload"}
 _NAMED = {"model", "tool", "read", "effect", "mcp"}
 """The requests that name the framework's agent which makes them."""
@@ -54,13 +53,6 @@ _PLACES = {
 class Write(Protocol):
     def __call__(self, line: bytes, body: bytes = b"", /) -> None:
         """Send a line, and the bytes that it announces."""
-
-
-class RequestTooLarge(ValueError):
-    """The connection does not carry a request of this size."""
-
-    def __init__(self, size: int, remedy: str) -> None:
-        super().__init__(f"A request has {size} bytes of JSON. The limit is {_MAX_REQUEST_BYTES}. {remedy}")
 
 
 def current_scope() -> "Scope":
@@ -295,7 +287,7 @@ class Scope:
         """Return the members that stand for a body in its request."""
         if self.bodies is None:
             return {"body": body.decode()}
-        if len(body) > _MAX_REQUEST_BYTES:
+        if len(body) > MAX_REQUEST_BYTES:
             raise RequestTooLarge(
                 len(body), "Shorten the prompt, or pass large files by their URL or the provider's id."
             )
@@ -386,7 +378,7 @@ class Scope:
         request = {name: value for name, value in members.items() if value is not None or name in _NULLABLE}
         # Encoding now raises in the caller, and keeps later changes of the arguments out of the request.
         line = encode({"op": op, **request, "id": self._last_id + 1, "after": AFTER.get()})
-        if len(line) > _MAX_REQUEST_BYTES:
+        if len(line) > MAX_REQUEST_BYTES:
             raise RequestTooLarge(len(line), "Store large values elsewhere, and pass a reference.")
         self._last_id += 1
         if not self.closed:

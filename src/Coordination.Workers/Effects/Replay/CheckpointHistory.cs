@@ -102,6 +102,7 @@ internal class CheckpointHistory(EffectSession session, StepScheduler scheduler,
             }
 
             passedOver.UnionWith(named.Where(one => one.Number > number));
+            flow.Scope.Replay.PassOver(named.Where(one => one.Number > number));
             if (checkpoint is not null && checkpoint.Request.Scope == flow.Scope.Key)
             {
                 var skipped = flow.Scope.Replay.Skip(read, checkpoint);
@@ -166,7 +167,7 @@ internal class CheckpointHistory(EffectSession session, StepScheduler scheduler,
     }
 
     private bool CanContinueAt(RequestState checkpoint, RequestState read, ScopeScheduler scope) =>
-        !checkpoint.Request.ChangesMessages
+        checkpoint is { IsWithdrawn: false, Request.ChangesMessages: false }
         && (
             checkpoint.IsPinned
             || (
