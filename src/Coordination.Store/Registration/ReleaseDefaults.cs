@@ -65,6 +65,7 @@ internal sealed record ReleaseDefaults(string Release)
             DoubtsSkippedActs = true,
             GuardsChildRuns = true,
             WatchesRaces = true,
+            HoldsSkippedQuestions = true,
             JudgesOfferedTools = true,
             RepeatsToolCalls = true,
             WatchesToolContexts = true,
@@ -229,6 +230,9 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether a cancelled call stays cancelled in later attempts, once the agent has caught the cancellation and acted.</summary>
     public bool KeepsFollowedFailures { get; private init; }
+
+    /// <summary>Whether a step is held if continuing at a checkpoint skips a question that was asked after it. Otherwise the step acts without the answer.</summary>
+    public bool HoldsSkippedQuestions { get; private init; }
 
     /// <summary>Whether an equal read in .NET is made again, as one in Python or TypeScript is. Otherwise it gets the first result, and the run is marked.</summary>
     public bool RepeatsReads { get; private init; }

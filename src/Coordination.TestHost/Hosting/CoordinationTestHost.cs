@@ -196,7 +196,12 @@ public sealed partial class CoordinationTestHost : IAsyncDisposable
             var waits = await WaitingStep.ReadAsync(Units, cancellationToken);
             throw new TimeoutException(
                 Report(
-                    $"The engine is still working after {options.Timeout} of real time (TestHostOptions.Timeout).",
+                    $"The engine is still working after {options.Timeout} of real time (TestHostOptions.Timeout)."
+                        + (
+                            options.SuspendAtEveryCall
+                                ? " With a suspension at every call, the time grows with the square of a step's calls."
+                                : ""
+                        ),
                     Engine.Busy.Select(work => $"Busy: {work}").Concat(waits.Select(step => $"{step}"))
                 ),
                 timeout

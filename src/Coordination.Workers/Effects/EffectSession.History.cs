@@ -283,6 +283,7 @@ internal sealed partial class EffectSession : IStepCommands
                 FellBack = Failures.FellBack,
                 KeepsFollowedFailures = Defaults.KeepsFollowedFailures,
                 WatchesRaces = Defaults.WatchesRaces,
+                HoldsSkippedQuestions = Defaults.HoldsSkippedQuestions,
                 OmitsReplayedLogs = Defaults.OmitsReplayedLogsInDotNet,
                 Unrecorded = Unrecorded,
                 Past = Past is null

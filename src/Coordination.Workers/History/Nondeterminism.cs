@@ -167,6 +167,16 @@ internal sealed record Nondeterminism(string Subject, string Description, params
             (Continue, "every request after a checkpoint counts as new")
         );
 
+    public static Nondeterminism OfSkippedQuestion(string checkpoint, Request question) =>
+        Described(
+            $"skipped-{question.Number}",
+            name =>
+                $"The agent has continued at the checkpoint '{checkpoint}', and goes on without {name(question)}, which it had asked after saving it. "
+                + "A replay skips the rest of the iteration that has saved a checkpoint, so save it after the question. "
+                + "Otherwise a deployment has changed the code that follows the checkpoint.",
+            (Continue, "the step goes on, whatever the answer to that question is")
+        );
+
     public static Nondeterminism UndeclaredFallback(Request failed, Request act) =>
         Described(
             $"fallback-{failed.Number}",

@@ -63,6 +63,9 @@ internal class RequestMatcher
     /// <summary>Set once the history cannot tell whether a request repeats a skipped one: the checkpoint's name, and the skipped request.</summary>
     public (string Checkpoint, Request Request)? Ambiguity { get; private set; }
 
+    /// <summary>Set once a flow has gone on from a checkpoint without a question that it had asked after saving it.</summary>
+    public (string Checkpoint, Request Question)? SkippedQuestion { get; private set; }
+
     /// <inheritdoc cref="Request.AfterCheckpoint"/>
     public int? CheckpointAt(int place) => skips.GetValueOrDefault(place)?.Checkpoint.Number;
 
@@ -132,6 +135,11 @@ internal class RequestMatcher
 
         found ??= AtOtherPosition(request);
         found ??= Changed(request);
+        if (found is null && skip is { HasLeft: false } && skip.QuestionBypassedBy(request, Unmatched) is { } question)
+        {
+            SkippedQuestion ??= (skip.Checkpoint.Name, question);
+        }
+
         if (skip?.Leave(request, found, unmatched) is { } ambiguous)
         {
             Ambiguity ??= (skip.Checkpoint.Name, ambiguous);

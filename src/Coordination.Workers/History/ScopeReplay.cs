@@ -128,6 +128,15 @@ internal class ScopeReplay
     public virtual Nondeterminism? AfterCheckpoint(string checkpoint, Request skipped) =>
         Nondeterminism.AfterCheckpoint(checkpoint, skipped);
 
+    /// <summary>Returns why the step is held for a <see cref="RequestMatcher.SkippedQuestion"/>; null if it goes on.</summary>
+    public Nondeterminism? SkippedQuestion() =>
+        step.Settings.HoldsSkippedQuestions
+        && Matcher.SkippedQuestion is var (checkpoint, question)
+        && Nondeterminism.OfSkippedQuestion(checkpoint, question) is var difference
+        && !IsAccepted(difference)
+            ? difference
+            : null;
+
     /// <summary>Whether a replay that has been quiet for this long may still make the next recorded request.</summary>
     public virtual bool MayCatchUp(TimeSpan quiet) =>
         (quiet < step.Settings.Replay.MaxWait || quiet - step.Settings.Replay.MaxWait < Lag * 2) && !HasLeftCheckedPath;

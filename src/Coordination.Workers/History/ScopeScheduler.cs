@@ -83,7 +83,7 @@ internal sealed partial class ScopeScheduler
 
         if (!IsUnwinding)
         {
-            Hold(Step.ChangedPrompts?.Objection(request));
+            Hold(Step.ChangedPrompts?.Objection(request) ?? Replay.SkippedQuestion());
         }
 
         if (!IsUnwinding && Replay.Matcher.Ambiguity is var (checkpoint, skipped))

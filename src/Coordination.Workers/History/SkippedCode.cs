@@ -50,6 +50,18 @@ internal sealed class SkippedCode(Request checkpoint, HashSet<int> places, List<
         return old;
     }
 
+    /// <summary>Returns a question that the flow had asked after the checkpoint, if its first request there is a new one of another kind or name.</summary>
+    public Request? QuestionBypassedBy(Request request, IEnumerable<RequestState> unmatched) =>
+        Next is not { } next || following.Exists(state => (state.Request.Kind, state.Request.Name) == (request.Kind, request.Name))
+            ? null
+            : unmatched
+                .FirstOrDefault(state =>
+                    state is { Request.Kind: RequestKind.Question, FollowsRetry: false, IsExcused: false }
+                    && state.Number >= next.Number
+                    && state.CheckpointReads.IsSupersetOf(next.CheckpointReads)
+                )
+                ?.Request;
+
     /// <summary>Notes a request that repeats no skipped one. Returns the skipped request about which the history cannot tell, if there is one.</summary>
     public Request? Leave(Request request, RequestState? recorded, HashSet<RequestState> unmatched)
     {

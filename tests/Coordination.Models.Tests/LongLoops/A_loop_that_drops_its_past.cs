@@ -247,6 +247,32 @@ public sealed class A_loop_that_drops_its_past
         starts.ShouldNotContain(6);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Is_held_before_it_acts_if_its_checkpoint_skips_a_question(bool readsFirst)
+    {
+        var shipped = new ConcurrentQueue<int>();
+        await using var embedded = await Embedded.StartAsync();
+        var run = await embedded.SubmitAsync(async context =>
+        {
+            for (var number = context.Kept("next", 0); number < 3; number++)
+            {
+                await context.Effect(Ship, new { number }, (_, _) => Task.Run(() => shipped.Enqueue(number), Token));
+                await context.KeepAsync("next", number + 1);
+                if (readsFirst)
+                    await context.Read("stock", new { number }, _ => Task.FromResult(number));
+                if (!await context.AskPersonAsync<bool>($"go-on-{number}", new("Go on?")))
+                    return "Stopped.";
+            }
+
+            return "Shipped.";
+        });
+
+        await embedded.AnswerAsync(run, false);
+
+        (await embedded.QuestionAsync(run)).Question.ShouldMatch("checkpoint 'next'.*go-on-0.*save it after the question");
+        shipped.ShouldBe([0]);
+    }
+
     [Fact]
     public async Task Goes_on_in_a_continuation_of_its_run()
     {
