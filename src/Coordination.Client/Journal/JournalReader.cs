@@ -137,8 +137,8 @@ internal sealed class JournalReader(IUnitOfWorkFactory units)
 
     private string OfStep =>
         field ??= $"""
-            SELECT {Columns} FROM {table}
-            WHERE run_id = @run AND seq >= @first AND seq <= @last AND step_id = @step AND compensating = @compensating ORDER BY seq LIMIT @most
+            SELECT {Columns} FROM {table} WHERE run_id = @run AND seq >= @first AND seq <= @last
+              AND step_id = @step AND compensating = @compensating ORDER BY seq LIMIT @most
             """;
 
     private string OfSteps =>

@@ -78,14 +78,11 @@ public sealed class Three_agents_and_one_account : IDisposable
         await host.StartAsync(Cancel);
         try
         {
-            started?.Invoke();
             var runs = host.Services.GetRequiredService<RunClient>();
-            await Eventually.Until(
-                async () => (await runs.GetAgentTypesAsync(Cancel)).Count == Types.Length,
-                TimeSpan.FromSeconds(60),
-                "the three agents to be known",
-                Cancel
-            );
+            // The broker returns an announcement until the host has declared its queue, and the agent in Node.js then exits.
+            await KnownAsync(runs, inDotnet.Length);
+            started?.Invoke();
+            await KnownAsync(runs, Types.Length);
             await LoseUpdatesAsync(runs);
             await LoseNoneAsync(runs, host.Services.GetRequiredService<RecordClient>());
         }
@@ -94,6 +91,14 @@ public sealed class Three_agents_and_one_account : IDisposable
             await host.StopAsync(CancellationToken.None);
         }
     }
+
+    private static Task KnownAsync(RunClient runs, int agents) =>
+        Eventually.Until(
+            async () => (await runs.GetAgentTypesAsync(Cancel)).Count == agents,
+            TimeSpan.FromSeconds(60),
+            $"{agents} agents to be known",
+            Cancel
+        );
 
     private async Task LoseUpdatesAsync(RunClient runs)
     {

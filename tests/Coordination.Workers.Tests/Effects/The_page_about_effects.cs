@@ -221,6 +221,7 @@ public sealed partial class The_page_about_effects
             "Models.Tests/Agents/When_a_loop_runs_in_parallel",
             $"Workers.Tests/Effects/{nameof(The_page_about_replay)}",
             "Models.Tests/Frameworks/The_filters_of_a_kernel",
+            "Models.Tests/LongLoops/CodingAgent",
             "Models.Tests/Frameworks/The_state_of_a_tool_loop.Unrecorded",
         ];
         var code = Bare(string.Concat(tests.Select(test => File.ReadAllText(Repository.Path($"tests/Coordination.{test}.cs")))));

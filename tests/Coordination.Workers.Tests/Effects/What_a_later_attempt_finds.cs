@@ -18,7 +18,7 @@ public sealed class What_a_later_attempt_finds
 
         second.Kept("page", 1).ShouldBe(3);
         second.Kept("files", Array.Empty<string>()).ShouldBe(["a.cs"]);
-        await Should.ThrowAsync<ArgumentException>(second.KeepAsync("too much", new string('x', 70_000)));
+        await Should.ThrowAsync<ArgumentException>(second.KeepAsync("too much", new string('x', 9_000_000)));
     }
 
     [Fact]
