@@ -131,7 +131,7 @@ internal class ScopeReplay
     /// <summary>Returns why the step is held for a <see cref="RequestMatcher.SkippedQuestion"/>; null if it goes on.</summary>
     public Nondeterminism? SkippedQuestion() =>
         step.Settings.HoldsSkippedQuestions
-        && Matcher is { Ambiguity: null, SkippedQuestion: var (checkpoint, question) }
+        && Matcher.SkippedQuestion is var (checkpoint, question)
         && Nondeterminism.OfSkippedQuestion(checkpoint, question) is var difference
         && !IsAccepted(difference)
             ? difference

@@ -83,12 +83,17 @@ internal sealed partial class ScopeScheduler
 
         if (!IsUnwinding)
         {
-            Hold(Step.ChangedPrompts?.Objection(request) ?? Replay.SkippedQuestion());
+            Hold(Step.ChangedPrompts?.Objection(request));
         }
 
         if (!IsUnwinding && Replay.Matcher.Ambiguity is var (checkpoint, skipped))
         {
             Hold(Replay.AfterCheckpoint(checkpoint, skipped));
+        }
+
+        if (!IsUnwinding)
+        {
+            Hold(Replay.SkippedQuestion());
         }
 
         var (content, prompt) = (request.Content, request.Prompt);

@@ -247,15 +247,18 @@ public sealed class A_loop_that_drops_its_past
         starts.ShouldNotContain(6);
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task Is_held_before_it_acts_if_its_checkpoint_skips_a_question(bool readsFirst)
+    [Theory, InlineData(false, true), InlineData(true, true), InlineData(false, false)]
+    public async Task Is_held_before_it_acts_if_its_checkpoint_skips_a_question(bool readsFirst, bool isStrict)
     {
         var shipped = new ConcurrentQueue<int>();
-        await using var embedded = await Embedded.StartAsync();
+        await using var embedded = await Embedded.StartAsync(agent: options => options.StrictReplay = isStrict);
         var run = await embedded.SubmitAsync(async context =>
         {
             for (var number = context.Kept("next", 0); number < 3; number++)
             {
+                // This value may be the first iteration's again, which only marks a run without strict replay.
+                if (!isStrict)
+                    context.Now();
                 await context.Effect(Ship, new { number }, (_, _) => Task.Run(() => shipped.Enqueue(number), Token));
                 await context.KeepAsync("next", number + 1);
                 if (readsFirst)
