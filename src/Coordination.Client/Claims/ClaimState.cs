@@ -23,6 +23,9 @@ internal enum Waiting
     /// <summary>Their lease has expired, or they never had one.</summary>
     Free,
 
+    /// <summary>Those of the <see cref="Free"/> claims whose lease has expired. They are in no lane, so a pick reaches them only as the oldest.</summary>
+    Abandoned,
+
     /// <summary>Their lease has expired, and more than one worker was lost while executing them.</summary>
     Suspect,
 

@@ -49,9 +49,19 @@ internal sealed partial class ClaimStore
         return (int)rows[0];
     }
 
+    /// <summary>Whether a claim is due in a lane that is not among the given ones.</summary>
+    public async Task<bool> HasOtherLaneAsync(IClaimTaker agent, IReadOnlySet<Lane> lanes, CancellationToken cancellationToken)
+    {
+        var waiting = await units.QueryAsync(
+            new Statement(FirstLanes, ("agent", agent.Type, ColumnKind.Text), ("limit", lanes.Count + 1, ColumnKind.Int32)),
+            row => new Lane(row.GetInt32(0), row.GetString(1), row.GetString(2)),
+            cancellationToken
+        );
+        return !lanes.IsSupersetOf(waiting);
+    }
+
     /// <summary>
-    /// Takes over up to <paramref name="limit"/> waiting claims of one kind: expired claims that have lost an owner at least twice, claims that wait for a
-    /// compatible worker such as this one, or all others. Those are picked by <see cref="FairScheduler"/>; the first two kinds go by age.
+    /// Takes over up to <paramref name="limit"/> waiting claims of one kind. <see cref="FairScheduler"/> picks the free ones, and the other kinds go by age.
     /// </summary>
     public async Task<IReadOnlyList<StepClaim>> TakeOverAsync(
         IClaimTaker agent,
@@ -111,6 +121,8 @@ internal sealed partial class ClaimStore
             Columns: $", {DueAt}"
         );
 
+    private string FirstLanes => field ??= Backlog.FirstLanes();
+
     private string TakeFairly => field ??= $"{Backlog.Pick(sql)} {TakeAvailable}, {Backlog.Returning}";
 
     private string TakeAvailable =>
@@ -124,7 +136,12 @@ internal sealed partial class ClaimStore
 
     private Statement TakeOldest(IClaimTaker agent, int limit, Waiting which)
     {
-        var condition = which == Waiting.Suspect ? $"{Expired} AND owner IS NOT NULL AND crashes > 0" : WorkerNeeds.Met(sql);
+        var condition = which switch
+        {
+            Waiting.Abandoned => $"{Expired} AND owner IS NOT NULL AND crashes = 0",
+            Waiting.Suspect => $"{Expired} AND owner IS NOT NULL AND crashes > 0",
+            _ => WorkerNeeds.Met(sql),
+        };
         return new Statement(
             $"""
             WITH available AS MATERIALIZED (

@@ -124,7 +124,7 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
                 ("needs_contract", needsContract, ColumnKind.Text),
                 ("message", StoredCommand.Write(claim.Command), ColumnKind.Bytes),
                 ("envelope", StoredCommand.Write(claim.Envelope), ColumnKind.Text),
-                .. Lane.Of(claim.Command, claim.Envelope.Tenant).Parameters,
+                .. claim.Lane.Parameters,
                 .. more,
             ]
         );

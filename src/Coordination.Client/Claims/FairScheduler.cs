@@ -1,23 +1,15 @@
 using System.Collections.Concurrent;
 using System.Data.Common;
-using System.Globalization;
-using System.Text.Json.Nodes;
 using Coordination.Persistence;
 
 namespace Coordination.Client;
 
-/// <summary>
-/// Picks waiting steps: lock holders first, then by priority, then round robin over tenants and over each tenant's fairness keys, then by age. Every eighth pick
-/// goes to the oldest step, so that none starves. Each process keeps its own cursors; losing them costs only order.
-/// </summary>
+/// <summary>Picks waiting steps from a table, in the order of <see cref="LaneCursors"/>. Each process keeps its own cursors for each agent type.</summary>
 internal sealed class FairScheduler
 {
-    private const int Round = 8;
-    private const int MaxCursors = 1_000;
+    private readonly ConcurrentDictionary<string, LaneCursors> types = new(StringComparer.Ordinal);
 
-    private readonly ConcurrentDictionary<string, Cursors> types = new(StringComparer.Ordinal);
-
-    /// <summary>Picks up to <paramref name="limit"/> rows in a transaction. A backlog with one lane takes one statement; otherwise each pick takes one.</summary>
+    /// <summary>Picks up to <paramref name="limit"/> rows in a transaction. Each <see cref="Backlog.Pick"/> takes one statement.</summary>
     /// <param name="work">The unit of work.</param>
     /// <param name="agentType">The agent type whose steps wait.</param>
     /// <param name="limit">How many steps can start.</param>
@@ -77,28 +69,41 @@ internal sealed class FairScheduler
         return picked;
     }
 
-    private Statement Next(string agentType, int limit, int left, (string Text, StatementParameter[] Values) take) =>
-        new(
-            take.Text,
-            [
-                ("agent", agentType, ColumnKind.Text),
-                ("limit", left, ColumnKind.Int32),
-                ("share", Math.Min(((limit - 1) / Round) + 1, left), ColumnKind.Int32),
-                .. types.GetOrAdd(agentType, _ => new Cursors()).Parameters(),
-                .. take.Values,
-            ]
-        );
+    private Statement Next(string agentType, int limit, int left, (string Text, StatementParameter[] Values) take)
+    {
+        var cursors = types.GetOrAdd(agentType, _ => new LaneCursors());
+        lock (cursors)
+        {
+            return new(
+                take.Text,
+                [
+                    ("agent", agentType, ColumnKind.Text),
+                    ("limit", left, ColumnKind.Int32),
+                    ("share", Math.Min(((limit - 1) / LaneCursors.Round) + 1, left), ColumnKind.Int32),
+                    ("kind", (int)cursors.Next, ColumnKind.Int32),
+                    ("last_rank", cursors.LastLowerRank, ColumnKind.Int32),
+                    ("cursors", cursors.ToJson(), ColumnKind.Text),
+                    .. take.Values,
+                ]
+            );
+        }
+    }
 
     /// <summary>Adds the rows of a pick and advances the cursors. Returns true if other lanes may have rows too.</summary>
     private bool Note<T>(string agentType, IReadOnlyList<(T Value, Lane Lane, Picked How)> rows, List<T> picked)
     {
         picked.AddRange(rows.Select(row => row.Value));
-        if (rows is not [{ How: not Picked.FromOnlyLane } first, ..])
+        if (rows is not [{ How: not Picked.WithoutTurns } first, ..])
         {
             return false;
         }
 
-        types[agentType].Advance(first.How == Picked.Fairly ? first.Lane : null);
+        var cursors = types[agentType];
+        lock (cursors)
+        {
+            cursors.Advance(first.How == Picked.Fairly ? first.Lane : null);
+        }
+
         return true;
     }
 
@@ -106,49 +111,4 @@ internal sealed class FairScheduler
         (read(row), ReadLane(row, row.FieldCount - 4), (Picked)row.GetInt32(row.FieldCount - 1));
 
     private static Lane ReadLane(DbDataReader row, int at) => new(row.GetInt32(at), row.GetString(at + 1), row.GetString(at + 2));
-
-    /// <summary>The tenant that had the last pick in each rank, and the fairness key that had it in each rank and tenant.</summary>
-    private sealed class Cursors
-    {
-        private readonly Lock gate = new();
-        private readonly JsonObject last = [];
-        private int position;
-
-        public StatementParameter[] Parameters()
-        {
-            lock (gate)
-            {
-                return [("fair", position != Round - 1, ColumnKind.Bool), ("cursors", last.ToJsonString(), ColumnKind.Text)];
-            }
-        }
-
-        public void Advance(Lane? served)
-        {
-            lock (gate)
-            {
-                position = (position + 1) % Round;
-                if (served is var (number, tenant, key))
-                {
-                    var rank = number.ToString(CultureInfo.InvariantCulture);
-                    Set($"{rank}/{tenant}", key);
-                    Set(rank, tenant);
-                }
-            }
-        }
-
-        // An absent cursor stands at the empty name. The one that was unused for longest makes room.
-        private void Set(string cursor, string name)
-        {
-            last.Remove(cursor);
-            if (name.Length > 0)
-            {
-                last.Add(cursor, name);
-            }
-
-            if (last.Count > MaxCursors)
-            {
-                last.RemoveAt(0);
-            }
-        }
-    }
 }

@@ -15,6 +15,8 @@ internal sealed record StepClaim
     /// <summary>The command's envelope.</summary>
     public required Envelope Envelope { get; init; }
 
+    public Lane Lane => Lane.Of(Command, Envelope.Tenant);
+
     /// <summary>How many workers were lost while they held the claim.</summary>
     public int Crashes { get; init; }
 

@@ -37,16 +37,16 @@ public sealed record SubmitOptions
 
     /// <summary>
     /// Makes a run that a step submits the root of a new tree instead of a child of the step's run. Cancelling the step's run does not cancel it, and it does not count
-    /// towards that tree's limits. It still inherits the run's budgets.
+    /// towards that tree's limits. It still inherits the run's budgets, priority and fairness key.
     /// </summary>
     public bool Detached { get; init; }
 
-    /// <summary>The priority of the run's steps when they wait for a slot. Null means the priority of the parent run, or normal.</summary>
+    /// <summary>The priority of the run's steps when they wait for a slot or a backend. Null means the priority of the submitting run, or normal.</summary>
     public RunPriority? Priority { get; init; }
 
     /// <summary>
-    /// Whom the run serves, for example a customer: 1 to 100 characters. Within a tenant, the keys take turns when steps wait for a slot. Null means the key of the
-    /// parent run, if any.
+    /// Whom the run serves, for example a customer: 1 to 100 characters. Within a tenant, the keys take turns when steps wait for a slot or a backend. Null means
+    /// the key of the submitting run, if any.
     /// </summary>
     public string? FairnessKey { get; init; }
 

@@ -54,4 +54,8 @@ internal sealed record ChainOrigin
 
     /// <summary>Whether the run has called a model, and has made no effect other than this submission.</summary>
     public bool OnlyPaidForModels { get; init; }
+
+    /// <summary>The run's priority and fairness key, which a run that it submits inherits.</summary>
+    public string? Priority { get; init; }
+    public string? FairnessKey { get; init; }
 }

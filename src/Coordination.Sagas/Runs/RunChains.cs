@@ -114,7 +114,8 @@ internal sealed class RunChains(SqlDialect sql, LoopPolicy loops)
         var found = await work.QueryAsync(
             new Statement(
                 $"""
-                SELECT COALESCE(c.chain_id, r.run_id), COALESCE(c.requester, r.requester), c.submitter, COALESCE(c.streak, 0), r.budgets, r.steps, r.plan, {onlyPaid}
+                SELECT COALESCE(c.chain_id, r.run_id), COALESCE(c.requester, r.requester), c.submitter, COALESCE(c.streak, 0), r.budgets, r.steps, r.plan, {onlyPaid},
+                  r.priority, r.fairness_key
                 FROM {sql.Table("whole_run")} r LEFT JOIN {chain} c ON c.run_id = r.run_id WHERE r.run_id = @run AND r.tenant = @tenant
                 """,
                 ("run", runId, ColumnKind.Uuid),
@@ -148,6 +149,8 @@ internal sealed class RunChains(SqlDialect sql, LoopPolicy loops)
                     IsCompensating = isCompensating,
                     HasAnswers = steps.Any(one => one.Questions > 0),
                     OnlyPaidForModels = row.GetBoolean(7),
+                    Priority = row.IsDBNull(8) ? null : row.GetString(8),
+                    FairnessKey = row.IsDBNull(9) ? null : row.GetString(9),
                 };
             },
             token

@@ -314,6 +314,12 @@ public sealed partial class RunDriver
         }
         var origin = await store.Chains.OriginAsync(submission, delivery);
         var continued = continuation?.Source;
+        // A rerun or a continuation stays in the lane of its source, whoever asks for it. A priority of a newer contract counts as normal.
+        var inherited = rerun is null && continuation is null ? origin : null;
+        saga.Priority = (submission.Priority ?? parent?.Priority ?? inherited?.Priority) is ("low" or "high") and var priority
+            ? priority
+            : null;
+        saga.FairnessKey = submission.FairnessKey ?? parent?.FairnessKey ?? inherited?.FairnessKey;
         saga.Budgets = await store.Chains.StartAsync(
             submission,
             origin,
@@ -328,9 +334,6 @@ public sealed partial class RunDriver
         saga.Tenant = cause.Tenant;
         saga.WatchedBy = continued is null ? Watchers.And(parent?.WatchedBy, team) : continued.Row.WatchedBy;
         saga.BusinessScope = submission.BusinessScope;
-        // A priority of a newer contract counts as normal.
-        saga.Priority = (submission.Priority ?? parent?.Priority) is ("low" or "high") and var priority ? priority : null;
-        saga.FairnessKey = submission.FairnessKey ?? parent?.FairnessKey;
         saga.Request =
             continued is not null ? continued.Row.Request
             : submission.Parent is null ? StoredRequest.OfRoot(submission, team?.Name)

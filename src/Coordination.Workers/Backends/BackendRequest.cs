@@ -7,7 +7,10 @@ internal sealed record BackendRequest
 {
     public required string AgentType { get; init; }
 
-    /// <summary>The id of the step's claim, which sorts by age. The oldest step goes first, so that started steps finish.</summary>
+    /// <summary>The step's lane. Lanes take turns for permits as they do for slots.</summary>
+    public required Lane Lane { get; init; }
+
+    /// <summary>The id of the step's claim, which sorts by age. In a lane the oldest step goes first, so that started steps finish.</summary>
     public required Guid Step { get; init; }
 
     /// <summary>The agent type's slots in this process.</summary>

@@ -152,7 +152,7 @@ internal sealed class LocalBackend
             queue.AddCredit(credit, grant.Settings);
             seen.Appointed(grant.Open.Where(breaker => breaker.Prober == process).Select(breaker => breaker.Id));
             Pump();
-            throttle.Adjust(queue.Waiting, grant.Permits, Now);
+            throttle.Adjust(queue.Waiting.OldestFirst, grant.Permits, Now);
         }
     }
 

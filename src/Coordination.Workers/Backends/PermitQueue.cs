@@ -9,11 +9,11 @@ internal sealed class PermitQueue(BackendObservations seen)
     /// <summary>A call that has been in flight for this long was accepted.</summary>
     private static readonly TimeSpan Accepted = TimeSpan.FromSeconds(5);
 
-    private readonly List<BackendCall> waiting = [];
+    private readonly WaitingCalls waiting = new();
     private readonly HashSet<BackendCall> inFlight = [];
     private readonly Queue<DateTimeOffset> cooling = [];
 
-    public IReadOnlyList<BackendCall> Waiting => waiting;
+    public WaitingCalls Waiting => waiting;
 
     public int InFlight => inFlight.Count;
 
@@ -22,11 +22,11 @@ internal sealed class PermitQueue(BackendObservations seen)
     /// <summary>What the process may still use of the limits per minute.</summary>
     public RateCredit Credit { get; private set; }
 
-    public RateCredit Needed => waiting is [var first, ..] ? new RateCredit(1, first.Request.Tokens) : default;
+    public RateCredit Needed => waiting.Next(_ => true) is { } next ? new RateCredit(1, next.Request.Tokens) : default;
 
     public bool IsBeingServed(DateTimeOffset now) => inFlight.Any(call => !call.IsRefused && now - call.StartedAt > Accepted);
 
-    public void Add(BackendCall call) => waiting.Insert(waiting.FindLastIndex(other => other.Request.Step <= call.Request.Step) + 1, call);
+    public void Add(BackendCall call) => waiting.Add(call);
 
     /// <summary>Returns false if the call has been admitted or refused meanwhile.</summary>
     public bool Withdraw(BackendCall call) => waiting.Remove(call);
@@ -66,31 +66,52 @@ internal sealed class PermitQueue(BackendObservations seen)
             : grant.Permits is { } permits ? permits - inFlight.Count - cooling.Count
             : cooling.Count > 0 ? 0
             : int.MaxValue;
-        // Probes rotate among the steps, so that one request that always fails cannot keep the breaker open.
-        List<BackendCall> order = grant.IsOpenByErrors
-            ? [.. waiting.OrderBy(call => (!call.Request.IsPure, call.Request.EarlierCalls))]
-            : waiting;
-        var needsSync = false;
-        foreach (var call in order)
+        var needsSync = grant.Permits == 0 && waiting.Count > 0;
+        foreach (var breaker in grant.Open.Where(breaker => breaker.OpenUntil <= now && IsWaitedFor(breaker)))
         {
-            var breakers = grant.Open.Where(breaker => call.Request.IsUnder(breaker.Id)).ToList();
-            var halfOpen = breakers.FindAll(breaker => breaker.OpenUntil <= now);
-            halfOpen.ForEach(breaker => seen.WantProbe(breaker.Id));
-            needsSync |= grant.Permits == 0 || halfOpen.Exists(breaker => breaker.Prober is null);
-            var stopping = breakers.FindAll(breaker => call.Request.IsStoppedBy(breaker.Id) && !seen.MayProbe(breaker.Id));
-            if (RefusalOf(call.Request, stopping, grant.Fault, pause, now) is { } refusal)
-            {
-                call.Refuse(refusal);
-            }
-            else if (stopping.Count == 0 && room > 0)
-            {
-                // A large call is not overtaken by smaller ones.
-                room = TryAdmit(call, grant, halfOpen, now) ? room - 1 : 0;
-            }
+            seen.WantProbe(breaker.Id);
+            needsSync |= breaker.Prober is null;
         }
 
-        waiting.RemoveAll(call => call.Decided.IsCompleted);
+        // A large call whose turn it is keeps it until the credit suffices, so smaller ones cannot starve it.
+        while (room > 0 && Next(grant) is { } next && TryAdmit(next, grant, now))
+        {
+            room--;
+        }
+
+        if (grant.Open.Count > 0 || pause > BackendRules.ShortPause)
+        {
+            RefuseStopped(grant, pause, now);
+        }
+
         return needsSync;
+    }
+
+    private bool IsWaitedFor(Breaker breaker) => waiting.OldestFirst.Any(call => call.Request.IsUnder(breaker.Id));
+
+    private List<Breaker> Stopping(BackendCall call, BackendGrant grant) =>
+        [.. grant.Open.Where(breaker => call.Request.IsStoppedBy(breaker.Id) && !seen.MayProbe(breaker.Id))];
+
+    private BackendCall? Next(BackendGrant grant)
+    {
+        // Probes rotate among the steps, so that one request that always fails cannot keep the breaker open.
+        return grant.IsOpenByErrors
+            ? waiting.OldestFirst.Where(MayStart).MinBy(call => (!call.Request.IsPure, call.Request.EarlierCalls))
+            : waiting.Next(MayStart);
+
+        bool MayStart(BackendCall call) => Stopping(call, grant).Count == 0;
+    }
+
+    private void RefuseStopped(BackendGrant grant, TimeSpan pause, DateTimeOffset now)
+    {
+        foreach (var call in waiting.OldestFirst.ToList())
+        {
+            if (RefusalOf(call.Request, Stopping(call, grant), grant.Fault, pause, now) is { } refusal)
+            {
+                waiting.Remove(call);
+                call.Refuse(refusal);
+            }
+        }
     }
 
     /// <summary>While a breaker is half-open, calls wait for the probe's result unless they have a fallback.</summary>
@@ -106,7 +127,7 @@ internal sealed class PermitQueue(BackendObservations seen)
             ? BackendRefusal.Open(open, fault, now)
         : null;
 
-    private bool TryAdmit(BackendCall call, BackendGrant grant, List<Breaker> halfOpen, DateTimeOffset now)
+    private bool TryAdmit(BackendCall call, BackendGrant grant, DateTimeOffset now)
     {
         const double Rounding = 1e-6;
         if (
@@ -118,8 +139,10 @@ internal sealed class PermitQueue(BackendObservations seen)
         }
 
         AddCredit(new RateCredit(-1, -call.Request.Tokens), grant.Settings);
+        var halfOpen = grant.Open.Where(breaker => breaker.OpenUntil <= now && call.Request.IsUnder(breaker.Id));
         var probes = halfOpen.Select(breaker => breaker.Id).Where(seen.MayProbe).ToList();
         probes.ForEach(seen.ProbeStarted);
+        waiting.Served(call);
         inFlight.Add(call);
         call.Admit(grant, probes, now);
         return true;

@@ -10,6 +10,7 @@ internal sealed class ClaimRecovery(
     IEnumerable<AgentRegistration> agents,
     ClaimStore claims,
     AttemptRunner runner,
+    RunningAttempts running,
     EmbeddedStart embedded,
     WorkerStop stop,
     Suspects suspects,
@@ -27,6 +28,11 @@ internal sealed class ClaimRecovery(
     private const int MaxDoublings = 3;
     private const int PicksPerCount = 16;
     private static readonly TimeSpan CleanEvery = TimeSpan.FromMinutes(10);
+    private static readonly Waiting[] InTurns = [Waiting.Free];
+    private static readonly Waiting[] OfAllKinds = [Waiting.Free, Waiting.Incompatible, Waiting.Suspect];
+
+    /// <summary>The claims that are in no lane, and that a backlog would therefore starve.</summary>
+    private static readonly Waiting[] OutsideLanes = [Waiting.Abandoned, Waiting.Incompatible, Waiting.Suspect];
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -69,6 +75,11 @@ internal sealed class ClaimRecovery(
                 foreach (var agent in available)
                 {
                     recovering[agent] = RecoverAsync(agent, cancellationToken);
+                }
+
+                foreach (var agent in watched)
+                {
+                    await LendSlotsAsync(agent, cancellationToken);
                 }
 
                 failures = 0;
@@ -115,12 +126,21 @@ internal sealed class ClaimRecovery(
         agent.Slots.AreRefilled = true;
         try
         {
-            // Behind a backlog, a pick that comes up short tells as much as a count before every pick.
+            var (lookedOutsideAt, foundOutside) = (time.GetTimestamp(), false);
             var more = await RecoverOnceAsync(agent, cancellationToken);
             for (var picks = 1; more; picks++)
             {
+                // This search reads the whole backlog, so it is rare. While it finds claims, they alternate with the lanes.
+                if (agent.Slots.AreBehind && (foundOutside || time.GetElapsedTime(lookedOutsideAt) > options.LeaseTtl / 3))
+                {
+                    foundOutside = await TakeAsync(agent, agent.Slots.Count, OutsideLanes, cancellationToken);
+                    lookedOutsideAt = time.GetTimestamp();
+                }
+
+                // Behind a backlog, a pick that comes up short tells as much as a count before every pick.
+                var skipsCount = agent.Slots.AreBehind && picks % PicksPerCount != 0;
                 more =
-                    (agent.Slots.AreBehind && picks % PicksPerCount != 0 && await TakeAsync(agent, agent.Slots.Count, cancellationToken))
+                    (skipsCount && await TakeAsync(agent, agent.Slots.Count, OfAllKinds, cancellationToken))
                     || await RecoverOnceAsync(agent, cancellationToken);
             }
         }
@@ -143,11 +163,30 @@ internal sealed class ClaimRecovery(
     {
         var available = await claims.CountAvailableAsync(agent, agent.Slots.Count, cancellationToken);
         agent.Slots.AreBehind = available > agent.Slots.Free;
-        return available > 0 && await TakeAsync(agent, available, cancellationToken);
+        return available > 0 && await TakeAsync(agent, available, OfAllKinds, cancellationToken);
+    }
+
+    /// <summary>
+    /// Continues the turns with slots that a backend withholds, while a lane waits that has no step here. A few long steps of one customer would otherwise keep
+    /// all others from the queue for permits. It stops when the lanes in the slots outnumber the steps that the backend allows.
+    /// </summary>
+    private async Task LendSlotsAsync(AgentRegistration agent, CancellationToken cancellationToken)
+    {
+        for (var picks = 0; picks < LaneCursors.Round && !stop.IsPaused && agent.Slots is { AreBehind: true, Cap: { } cap }; picks++)
+        {
+            var here = running.All.Where(attempt => attempt.Agent.Slots == agent.Slots).Select(attempt => attempt.Claim.Lane).ToHashSet();
+            var hasRoom = here.Count > 0 && here.Count <= cap;
+            if (!hasRoom || !await claims.HasOtherLaneAsync(agent, here, cancellationToken) || !agent.Slots.TryTakeWithheld())
+            {
+                return;
+            }
+
+            await FillAsync(agent, taken: 1, InTurns, cancellationToken);
+        }
     }
 
     /// <summary>Waits for a slot and starts up to <paramref name="available"/> claims. True when every slot that was free has one.</summary>
-    private async Task<bool> TakeAsync(AgentRegistration agent, int available, CancellationToken cancellationToken)
+    private async Task<bool> TakeAsync(AgentRegistration agent, int available, Waiting[] kinds, CancellationToken cancellationToken)
     {
         if (agent.Slots is { AreBehind: true, AreAllWorking: true, WereReportedFull: false })
         {
@@ -168,19 +207,26 @@ internal sealed class ClaimRecovery(
             taken++;
         }
 
+        return await FillAsync(agent, taken, kinds, cancellationToken);
+    }
+
+    /// <summary>Starts claims of these kinds in the slots that the caller has taken, and releases the rest. True when every slot has one.</summary>
+    private async Task<bool> FillAsync(AgentRegistration agent, int taken, Waiting[] kinds, CancellationToken cancellationToken)
+    {
         var started = 0;
         var entered = false;
         try
         {
-            await StartAsync(taken, Waiting.Free);
-            if (started < taken)
+            foreach (var kind in kinds.TakeWhile(_ => started < taken))
             {
-                await StartAsync(taken - started, Waiting.Incompatible);
-            }
-
-            if (started < taken && (entered = suspects.TryEnter()))
-            {
-                await StartAsync(1, Waiting.Suspect);
+                if (kind != Waiting.Suspect)
+                {
+                    await StartAsync(taken - started, kind);
+                }
+                else if (entered = suspects.TryEnter())
+                {
+                    await StartAsync(1, kind);
+                }
             }
         }
         finally

@@ -110,7 +110,7 @@ internal sealed class EffectSessions(
                 SuspendsAtEveryCall = options.SuspendsAtEveryCall,
                 Gates = [budget],
                 Spending = budget,
-                Backends = new BackendAccess(backends, backendMetrics, claim.Id, attempt.Agent.Slots),
+                Backends = new BackendAccess(backends, backendMetrics, claim.Id, claim.Lane, attempt.Agent.Slots),
                 Budgets = budgets,
                 Times = times,
                 Metrics = metrics,

@@ -22,6 +22,18 @@ internal sealed class Slots(int count) : IDisposable
 
     public int Free => free.CurrentCount;
 
+    /// <summary>How many slots the backends let the agent type occupy; null unless they withhold one.</summary>
+    public int? Cap
+    {
+        get
+        {
+            lock (gate)
+            {
+                return withheld > 0 ? Count - ToWithhold : null;
+            }
+        }
+    }
+
     /// <summary>Whether working attempts occupy every slot, so that neither a backend's throttle nor a hanging agent makes steps wait.</summary>
     public bool AreAllWorking => Occupied == Count && Hanging == 0;
 
@@ -67,6 +79,21 @@ internal sealed class Slots(int count) : IDisposable
     public Task WaitAsync(CancellationToken cancellationToken) => free.WaitAsync(cancellationToken);
 
     public bool TryTake() => free.Wait(TimeSpan.Zero);
+
+    /// <summary>Takes a slot in spite of a backend's throttle, which withholds the next released one instead.</summary>
+    public bool TryTakeWithheld()
+    {
+        lock (gate)
+        {
+            if (withheld == 0)
+            {
+                return false;
+            }
+
+            withheld--;
+            return true;
+        }
+    }
 
     public void Release()
     {

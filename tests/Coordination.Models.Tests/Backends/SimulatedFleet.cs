@@ -82,6 +82,7 @@ internal sealed class SimulatedFleet(int seed = 1)
                     new()
                     {
                         AgentType = "agent",
+                        Lane = new Lane(2, "default", ""),
                         Step = Guid.Empty,
                         IsPure = true,
                         Tokens = process.Tokens,

@@ -143,6 +143,35 @@ public sealed class When_a_backend_has_limits
         await Eventually.Until(() => Task.FromResult(slots.Free == slots.Count), Embedded.MaxWait, "all slots to be free again");
     }
 
+    [Fact, Trait("req", "UPS-12"), Trait("req", "BKP-09")]
+    public async Task Another_customer_gets_a_withheld_slot_instead_of_waiting_for_the_end_of_a_long_step()
+    {
+        var (started, hasEnded) = (0, false);
+        await using var worker = await Fleet.StartAsync(main => main.MaxConcurrency = 1, workers => workers.ClaimWait = TimeSpan.Zero);
+        var endless = worker.Define(async context =>
+        {
+            Interlocked.Increment(ref started);
+            for (var round = 0; !Volatile.Read(ref hasEnded); round++)
+            {
+                await context.Read(Lookup, new { round }, _ => new Overlap().TryAsync(100));
+            }
+
+            return "done";
+        });
+        var slots = worker.Get<AgentRegistration>().Slots;
+        await Task.WhenAll(SubmitAsync(endless, "busy"), SubmitAsync(endless, "busy"), SubmitAsync(endless, "busy"));
+        await Eventually.Until(() => Task.FromResult(slots.Free == 0), Embedded.MaxWait, "the free slots to be withheld");
+        await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => SubmitAsync(endless, "busy")));
+
+        var quiet = await SubmitAsync(worker.Define(context => context.Read(Lookup, null, _ => Task.FromResult("read"))), "quiet");
+
+        (await worker.Runs.WaitAsync(quiet, TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken)).Status.ShouldBe("completed");
+        started.ShouldBeLessThanOrEqualTo(4);
+        Volatile.Write(ref hasEnded, true);
+
+        Task<Guid> SubmitAsync(Job job, string key) => worker.Runs.SubmitAsync(Embedded.PlanOf(job), new() { FairnessKey = key });
+    }
+
     [Fact, Trait("req", "UPS-12")]
     public async Task A_limit_on_tokens_counts_the_real_usage()
     {

@@ -25,6 +25,7 @@ public abstract partial class HostedRuns
         await HoldAsync(new Lane(0, "locked", ""), 1);
 
         // The window starts four wide. Each fast reply after the first widens it by one, and so releases two commands.
+        // The fourth pick belongs to a lower rank.
         List<string[]> released = [];
         for (var reply = 0; reply < 4; reply++)
         {
@@ -35,7 +36,7 @@ public abstract partial class HostedRuns
             released.Add([.. (await SentAsync()).Except(before).Select(row => row.Lane).Order(StringComparer.Ordinal)]);
         }
 
-        released.Select(lanes => string.Join(' ', lanes)).ShouldBe(["locked", "high large", "large smalla", "large smallb"]);
+        released.Select(lanes => string.Join(' ', lanes)).ShouldBe(["locked", "high large", "low smalla", "large smallb"]);
 
         async Task HoldAsync(Lane lane, int count)
         {
@@ -68,9 +69,9 @@ public abstract partial class HostedRuns
             );
     }
 
-    [Fact]
+    [Theory, InlineData(false), InlineData(true)]
     [Trait("req", "BKP-09")]
-    public async Task A_child_run_waits_in_the_lane_of_its_parent_unless_it_names_its_own()
+    public async Task A_child_or_detached_run_waits_in_the_lane_of_its_caller_unless_it_names_its_own(bool isDetached)
     {
         await using var host = await StartAsync();
         host.Agent.Answer = _ => null;
@@ -96,7 +97,8 @@ public abstract partial class HostedRuns
                 RunId = id,
                 Plan = Plans.Of(Plans.Step("a")),
                 Requester = "tester",
-                Parent = caller is { } run ? new RunParent { RunId = run, StepId = "a" } : null,
+                Parent = !isDetached && caller is { } run ? new RunParent { RunId = run, StepId = "a" } : null,
+                Origin = isDetached && caller is { } origin ? new RunOrigin { RunId = origin, StepId = "a" } : null,
                 Priority = priority,
                 FairnessKey = key,
             };

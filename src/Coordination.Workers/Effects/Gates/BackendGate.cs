@@ -6,8 +6,9 @@ namespace Coordination.Workers;
 /// <param name="Sync">The process's backends.</param>
 /// <param name="Metrics">Their metrics.</param>
 /// <param name="Step">The id of the attempt's claim.</param>
+/// <param name="Lane">The claim's lane.</param>
 /// <param name="Slots">The agent type's slots.</param>
-internal sealed record BackendAccess(BackendSync Sync, BackendMetrics Metrics, Guid Step, Slots Slots);
+internal sealed record BackendAccess(BackendSync Sync, BackendMetrics Metrics, Guid Step, Lane Lane, Slots Slots);
 
 /// <summary>
 /// Takes a permit from the call's backend and holds it until the call ends. A call waits for it in its slot at first, and then suspends its step. An open breaker
@@ -107,6 +108,7 @@ internal sealed class BackendGate(SessionSettings settings, ModelKeys models, St
         {
             AgentType = settings.AgentType,
             Step = access.Step,
+            Lane = access.Lane,
             Slots = access.Slots,
             Model = call.Model is { } model ? model.Name ?? "unnamed" : null,
             Tokens = backend.Grant.Settings?.TokensPerMinute is null ? 0 : call.Model?.LikelyTokens ?? 0,
