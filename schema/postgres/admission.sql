@@ -14,8 +14,21 @@ CREATE TABLE coordination.admission_limit (
     max_usd bigint,
     changed_at timestamp with time zone NOT NULL,
     changed_by text NOT NULL,
+    at_once integer,
     CONSTRAINT admission_limit_pkey PRIMARY KEY (id)
 );
+
+CREATE TABLE coordination.admission_queue (
+    run_id uuid NOT NULL,
+    bucket text NOT NULL,
+    name text NOT NULL,
+    tenant text NOT NULL,
+    ticket bigint NOT NULL,
+    started boolean NOT NULL,
+    CONSTRAINT admission_queue_pkey PRIMARY KEY (run_id, bucket)
+) WITH (autovacuum_vacuum_scale_factor=0.01, autovacuum_vacuum_threshold=1000, vacuum_truncate=off);
+CREATE INDEX ix_admission_queue_holders ON coordination.admission_queue USING btree (bucket) WHERE started;
+CREATE INDEX ix_admission_queue_waiters ON coordination.admission_queue USING btree (bucket, ticket) WHERE NOT started;
 
 CREATE TABLE coordination.admission_refusal (
     limit_id text NOT NULL,
@@ -32,6 +45,20 @@ CREATE TABLE coordination.admission_slot (
     CONSTRAINT admission_slot_pkey PRIMARY KEY (run_id, bucket, team)
 ) WITH (autovacuum_vacuum_scale_factor=0.01, autovacuum_vacuum_threshold=1000, vacuum_truncate=off);
 CREATE INDEX ix_admission_slot_bucket ON coordination.admission_slot USING btree (bucket, team);
+
+CREATE OR REPLACE FUNCTION coordination.admission_leave()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+BEGIN
+    DELETE FROM coordination.admission_queue q WHERE q.run_id = NEW.run_id;
+    RETURN NULL;
+END $function$;
+REVOKE EXECUTE ON FUNCTION coordination.admission_leave() FROM PUBLIC;
 
 CREATE OR REPLACE FUNCTION coordination.admission_limits()
  RETURNS TABLE(id text, max_runs integer, max_usd bigint)
@@ -87,7 +114,9 @@ BEGIN
     IF caller <> '' THEN
         -- The host refuses a submission for another tenant. A team must not measure others' use with limits of its own choice.
         IF (coordination.conversation_owner(of_tenant) = caller AND length(of_bucket) <= 400 AND (starts_with(of_bucket, 'agent:')
-            OR of_bucket = 'team:' || substr(caller, 6) OR starts_with(of_bucket, 'caller:' || of_tenant || ' ' || caller || ' '))) IS NOT TRUE THEN
+            OR of_bucket = 'team:' || substr(caller, 6) OR starts_with(of_bucket, 'caller:' || of_tenant || ' ' || caller || ' ')
+            OR of_bucket = 'tenant:' || of_tenant OR starts_with(of_bucket, 'key:' || caller || ' ')
+            OR starts_with(of_bucket, 'workflow:' || caller || ' '))) IS NOT TRUE THEN
             RETURN 'admitted';
         END IF;
         most_runs := (SELECT max(l.max_runs) FROM coordination.admission_limit l WHERE l.max_runs = most_runs);

@@ -50,6 +50,7 @@ CREATE INDEX ix_run_accepted_at ON coordination.run USING btree (accepted_at);
 CREATE INDEX ix_run_business_scope ON coordination.run USING btree (business_scope, accepted_at) WHERE business_scope IS NOT NULL;
 CREATE INDEX ix_run_requester ON coordination.run USING btree (requester, accepted_at) WHERE parent_run_id IS NULL;
 CREATE TRIGGER run_keeps_continuation BEFORE UPDATE ON coordination.run FOR EACH ROW WHEN (old.lock_version IS NOT NULL AND strpos(old.steps, '"continuation":'::text) > 0 AND "left"(new.steps, 1) = '['::text AND strpos(new.steps, '"continuation":'::text) = 0) EXECUTE FUNCTION coordination.run_continuation_needs_a_newer_host();
+CREATE TRIGGER run_leaves_queues AFTER UPDATE OF ended_at ON coordination.run FOR EACH ROW WHEN (new.ended_at IS NOT NULL AND new.lock_version IS NOT NULL) EXECUTE FUNCTION coordination.admission_leave();
 CREATE TRIGGER run_releases_slots AFTER INSERT OR UPDATE OF ended_at ON coordination.run FOR EACH ROW WHEN (new.ended_at IS NOT NULL) EXECUTE FUNCTION coordination.admission_release();
 
 CREATE TABLE coordination.run_child (

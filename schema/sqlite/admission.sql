@@ -13,8 +13,21 @@ CREATE TABLE admission_limit (
     max_runs INTEGER,
     max_usd INTEGER,
     changed_at INTEGER NOT NULL,
-    changed_by TEXT NOT NULL
+    changed_by TEXT NOT NULL,
+    at_once INTEGER
 );
+
+CREATE TABLE admission_queue (
+    run_id TEXT NOT NULL,
+    bucket TEXT NOT NULL,
+    name TEXT NOT NULL,
+    tenant TEXT NOT NULL,
+    ticket INTEGER NOT NULL,
+    started INTEGER NOT NULL,
+    PRIMARY KEY (run_id, bucket)
+);
+CREATE INDEX ix_admission_queue_holders ON admission_queue (bucket) WHERE started;
+CREATE INDEX ix_admission_queue_waiters ON admission_queue (bucket, ticket) WHERE NOT started;
 
 CREATE TABLE admission_refusal (
     limit_id TEXT NOT NULL,

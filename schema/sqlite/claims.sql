@@ -58,7 +58,7 @@ SELECT run_id, step_id, status, attempt, agent_type,
             WHEN state = 'suspended' THEN 'a child run or the end of a backoff'
             ELSE waiting_on END AS waits_for,
        CASE WHEN state = 'queued' THEN COALESCE(expires_at, sent_at)
-            WHEN state IN ('lock', 'start-time') THEN reported_since
+            WHEN state IN ('lock', 'start-time', 'concurrency-limit') THEN reported_since
             WHEN state = 'human-input' AND asked_at IS NOT NULL THEN asked_at
             WHEN state <> 'ballot' AND accounted_until > sent_at THEN accounted_until ELSE sent_at END AS since,
        CASE WHEN state IN ('reported', 'start-time') THEN reported_end WHEN status NOT IN ('dispatched', 'compensating') THEN wait_ends_at END AS ends_at,
@@ -75,6 +75,7 @@ FROM (SELECT r.run_id, s.value ->> 'id' AS step_id, s.value ->> 'status' AS stat
              COALESCE('contract ' || c.needs_contract || COALESCE(', definition ' || c.needs_definition, ''), 'definition ' || c.needs_definition) AS needs,
              CASE WHEN s.value ->> 'status' IN ('pending', 'compensation-wait') AND s.value -> 'wait' ->> 'reason' = 'lock' THEN 'lock'
                   WHEN s.value ->> 'status' = 'pending' AND s.value -> 'wait' ->> 'reason' = 'start-time' THEN 'start-time'
+                  WHEN s.value ->> 'status' = 'pending' AND s.value -> 'wait' ->> 'reason' = 'concurrency-limit' THEN 'concurrency-limit'
                   WHEN s.value ->> 'status' IN ('retry-wait', 'compensation-wait') THEN 'backoff'
                   WHEN s.value ->> 'status' = 'input-wait' THEN 'human-input'
                   WHEN s.value ->> 'status' = 'ballot-wait' THEN 'ballot'

@@ -48,6 +48,8 @@ CREATE INDEX ix_run_business_scope ON run (business_scope, accepted_at) WHERE bu
 CREATE INDEX ix_run_requester ON run (requester, accepted_at) WHERE parent_run_id IS NULL;
 CREATE TRIGGER run_end_releases_slots AFTER UPDATE OF ended_at ON run WHEN NEW.ended_at IS NOT NULL
 BEGIN DELETE FROM admission_slot WHERE run_id = NEW.run_id; END;
+CREATE TRIGGER run_leaves_queues AFTER UPDATE OF ended_at ON run WHEN NEW.ended_at IS NOT NULL AND NEW.lock_version IS NOT NULL
+BEGIN DELETE FROM admission_queue WHERE run_id = NEW.run_id; END;
 CREATE TRIGGER run_start_releases_slots AFTER INSERT ON run WHEN NEW.ended_at IS NOT NULL
 BEGIN DELETE FROM admission_slot WHERE run_id = NEW.run_id; END;
 

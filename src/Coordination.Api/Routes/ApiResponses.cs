@@ -84,7 +84,7 @@ internal sealed record ApiRun(
 
 internal sealed record ApiWait(
     [property: Description(
-        "A reason of the view coord_v1_waits, or effect-in-doubt, held-replay, more-runs or no-worker. For a caller without a role, person or operator."
+        "A reason of the view coord_v1_waits, or effect-in-doubt, held-replay, more-runs or no-worker. For a caller without a role, person, operator or concurrency-limit."
     )]
         string Reason,
     [property: Description("Completes 'The run waits for'. Its wording may change.")] string Text,
@@ -96,7 +96,13 @@ internal sealed record ApiWait(
     public static IReadOnlyList<ApiWait> Of(IReadOnlyList<TreeWait> waits, Viewer viewer) =>
         viewer.Roles.Count > 0
             ? [.. waits.Select(wait => new ApiWait(wait.Reason, wait.Text, wait.Actor != WaitActor.Nobody, wait.EndsAt))]
-            : [.. waits.Select(wait => wait.Actor).Where(actor => actor != WaitActor.Nobody).Distinct().Select(For)];
+            :
+            [
+                .. waits.Select(wait => wait.Actor).Where(actor => actor != WaitActor.Nobody).Distinct().Select(For),
+                .. waits.Where(wait => wait.Reason == Contracts.V1.WaitReason.ConcurrencyLimit).Take(1).Select(ForPlace),
+            ];
+
+    private static ApiWait ForPlace(TreeWait wait) => new(wait.Reason, "a place under a concurrency limit", Held: false, EndsAt: null);
 
     private static ApiWait For(WaitActor actor) =>
         new(EnumNames.Of(actor), actor == WaitActor.Person ? "a person's answer" : "an operator", Held: true, EndsAt: null);

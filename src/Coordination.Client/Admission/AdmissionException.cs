@@ -16,6 +16,15 @@ public enum AdmissionRefusal
 
     /// <summary>The requester's runs have spent its limit for this UTC day.</summary>
     CallerSpending,
+
+    /// <summary>The run's fairness key has as many unfinished runs of this workflow as its limit allows.</summary>
+    KeyRuns,
+
+    /// <summary>The tenant has as many unfinished runs as its limit allows.</summary>
+    TenantRuns,
+
+    /// <summary>The workflow has as many unfinished runs as its limit allows.</summary>
+    WorkflowRuns,
 }
 
 /// <summary>An admission limit refused a submission. Nothing was stored, and the request can be sent again with the same id or key.</summary>

@@ -23,6 +23,9 @@ internal sealed class AdmissionGate(IUnitOfWorkFactory units, TimeProvider time)
     private readonly Dictionary<string, (long RecordedAt, int Unrecorded)> refusals = new(StringComparer.Ordinal);
     private volatile Reading? last;
 
+    /// <summary>Whether the limits are read with their numbers of runs at once, which only a host may do.</summary>
+    public bool IsOfHost { get; init; }
+
     public static AdmissionQuery<T> In<T>(IUnitOfWork work) => (query, read, token) => work.QueryAsync(query, read, token).AsTask();
 
     /// <summary>Returns the bounds of a submission.</summary>
@@ -31,6 +34,12 @@ internal sealed class AdmissionGate(IUnitOfWorkFactory units, TimeProvider time)
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     public async ValueTask<IReadOnlyList<AdmissionBound>> BoundsAsync(
         AdmissionRequest request,
+        AdmissionQuery<AdmissionLimit>? within,
+        CancellationToken cancellationToken
+    ) => AdmissionRules.BoundsOf(request, await LimitsAsync(within, cancellationToken));
+
+    /// <summary>Returns the cached limits. <paramref name="within"/> is as in <see cref="BoundsAsync"/>.</summary>
+    public async ValueTask<IReadOnlyList<AdmissionLimit>> LimitsAsync(
         AdmissionQuery<AdmissionLimit>? within,
         CancellationToken cancellationToken
     )
@@ -43,7 +52,7 @@ internal sealed class AdmissionGate(IUnitOfWorkFactory units, TimeProvider time)
             last = within is null ? last : reading;
         }
 
-        return AdmissionRules.BoundsOf(request, await reading.Limits);
+        return await reading.Limits;
     }
 
     /// <summary>Takes a slot of each bound. After a refusal, the caller must roll back or store a rejection, which frees the slots taken so far.</summary>
@@ -123,7 +132,8 @@ internal sealed class AdmissionGate(IUnitOfWorkFactory units, TimeProvider time)
     {
         try
         {
-            return await query(store.Limits.For(units.Dialect), units.Dialect.ByName(AdmissionStore.ReadLimit), cancellationToken);
+            var limits = IsOfHost ? AdmissionStore.WholeLimits : store.Limits;
+            return await query(limits.For(units.Dialect), units.Dialect.ByName(AdmissionStore.ReadLimit), cancellationToken);
         }
         catch (DbException error)
             when (!Unavailability.Is(error) && (units.Dialect.IsMissingTable(error) || DatabaseSetup.FaultOf(error) is not null))

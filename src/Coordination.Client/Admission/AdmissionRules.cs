@@ -4,7 +4,11 @@ using Coordination.Contracts.V1;
 namespace Coordination.Client;
 
 /// <summary>A row of <c>admission_limit</c>. Its id is <c>SCOPE:NAME</c>, and a final <c>*</c> covers each name with that prefix separately.</summary>
-internal sealed record AdmissionLimit(string Id, int? MaxRuns, long? MaxMicroUsd);
+internal sealed record AdmissionLimit(string Id, int? MaxRuns, long? MaxMicroUsd)
+{
+    /// <summary>The most runs that have started and not ended. Further runs are queued.</summary>
+    public int? AtOnce { get; init; }
+}
 
 /// <summary>A submission as admission sees it.</summary>
 /// <param name="Submission">The submission.</param>
@@ -16,7 +20,7 @@ internal sealed record AdmissionRequest(SubmitRun Submission, string Tenant, str
     public bool HasDefaultLimits { get; init; }
 }
 
-/// <summary>The limits of one agent type, caller or team.</summary>
+/// <summary>The limits of one name in one scope.</summary>
 /// <param name="Scope">What is limited.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="Bucket">The key under which its slots are counted.</param>
@@ -33,7 +37,7 @@ internal static class AdmissionRules
     public static readonly AdmissionLimit AgentDefault = new("api-default:agent", 10_000, null);
     public static readonly AdmissionLimit CallerDefault = new("api-default:caller", 100, Money.Micro(100m));
 
-    /// <summary>Extends the order of <see cref="BoundsOf"/> to the bounds of several submissions: callers, then teams, then agent types.</summary>
+    /// <summary>Extends the order of <see cref="BoundsOf"/> to the bounds of several submissions: the agent types come last.</summary>
     public static readonly IComparer<AdmissionBound> LockOrder = Comparer<AdmissionBound>.Create(
         (one, other) =>
             (one.Scope == AdmissionScope.Agent).CompareTo(other.Scope == AdmissionScope.Agent) is not 0 and var order
@@ -57,13 +61,23 @@ internal static class AdmissionRules
         [
             // A team chooses its requesters' names, so it must not use up the slots of another login's caller.
             Bound(AdmissionScope.Caller, submission.Requester, CallerDefault, $"{tenant} {login} {submission.Requester}"),
+            OfQueue(AdmissionScope.Key),
             .. login is null ? [] : new[] { Bound(AdmissionScope.Team, Team.NameOf(login), byDefault: null) },
+            OfQueue(AdmissionScope.Tenant),
+            OfQueue(AdmissionScope.Workflow),
             .. types
                 .Distinct(StringComparer.Ordinal)
                 .Order(StringComparer.Ordinal)
                 .Select(type => Bound(AdmissionScope.Agent, type, AgentDefault)),
         ];
         return bounds.FindAll(bound => (bound.Runs ?? bound.Spending) is not null);
+
+        AdmissionBound OfQueue(AdmissionScope scope)
+        {
+            var name = QueueNames.Of(scope, submission.Plan.Name, tenant, submission.FairnessKey);
+            var bound = Bound(scope, name, byDefault: null);
+            return bound.Runs is null ? bound : bound with { Bucket = BucketOf(scope, name, login) };
+        }
 
         AdmissionBound Bound(AdmissionScope scope, string name, AdmissionLimit? byDefault, string? key = null)
         {
@@ -77,6 +91,17 @@ internal static class AdmissionRules
             );
         }
     }
+
+    /// <summary>
+    /// Returns the bucket of a key, a tenant or a workflow. A team chooses its keys and the names of its plans, so it must not use up those of another
+    /// login. The function <c>admission_take</c> checks this form.
+    /// </summary>
+    public static string BucketOf(AdmissionScope scope, string name, string? login) =>
+        IdOf(scope, scope == AdmissionScope.Tenant ? name : $"{login} {InputIdentity.HashOf(name)}");
+
+    /// <summary>Returns the limit that says how many runs of a name such as <c>tenant:shop</c> may run at once, if any.</summary>
+    public static AdmissionLimit? ConcurrencyLimit(string id, IReadOnlyList<AdmissionLimit> limits) =>
+        Covering(id, limits).FirstOrDefault(limit => limit.AtOnce is not null);
 
     /// <summary>Returns the limits that cover an id such as <c>agent:triage</c>, the most specific first.</summary>
     public static IEnumerable<AdmissionLimit> Covering(string id, IReadOnlyList<AdmissionLimit> limits) =>
@@ -97,6 +122,9 @@ internal static class AdmissionRules
         {
             AdmissionScope.Agent => (AdmissionRefusal.AgentRuns, $"Agent type '{bound.Name}'"),
             AdmissionScope.Team => (AdmissionRefusal.TeamRuns, $"Team '{bound.Name}'"),
+            AdmissionScope.Key => (AdmissionRefusal.KeyRuns, "The run's fairness key"),
+            AdmissionScope.Tenant => (AdmissionRefusal.TenantRuns, $"Tenant '{bound.Name}'"),
+            AdmissionScope.Workflow => (AdmissionRefusal.WorkflowRuns, $"Workflow '{bound.Name}'"),
             _ => (AdmissionRefusal.CallerRuns, "The caller"),
         };
         var limit = bound.Runs!.MaxRuns!.Value.ToString("N0", CultureInfo.InvariantCulture);

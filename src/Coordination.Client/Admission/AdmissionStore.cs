@@ -20,12 +20,16 @@ internal abstract class AdmissionStore
     private static readonly AdmissionStore Postgres = new OnPostgres();
     private static readonly AdmissionStore Sqlite = new OnSqlite();
 
-    /// <summary>Selects all limits.</summary>
+    /// <summary>Selects all limits with their numbers of runs at once, for hosts and operators.</summary>
+    public static readonly Sql WholeLimits = $"SELECT id, max_runs, max_usd, at_once FROM coordination.admission_limit ORDER BY id";
+
+    /// <summary>Selects all limits for a client, which queues no runs and may be newer than the schema.</summary>
     public abstract Sql Limits { get; }
 
     public static AdmissionStore Of(SqlDialect sql) => sql.IsSqlite ? Sqlite : Postgres;
 
-    public static AdmissionLimit ReadLimit(Row row) => new(row.Text("id"), row.IntOrNull("max_runs"), row.LongOrNull("max_usd"));
+    public static AdmissionLimit ReadLimit(Row row) =>
+        new(row.Text("id"), row.IntOrNull("max_runs"), row.LongOrNull("max_usd")) { AtOnce = row.IntOrNull("at_once") };
 
     /// <summary>A condition for the slots whose submission was lost or is a dead letter. If it arrives after all, the host checks it again.</summary>
     public static Sql IsAbandoned(TimeSpan after) =>
@@ -68,7 +72,7 @@ internal abstract class AdmissionStore
     /// <summary>Calls functions that check the login, because teams have no right to the tables.</summary>
     private sealed class OnPostgres : AdmissionStore
     {
-        public override Sql Limits => $"SELECT * FROM coordination.admission_limits()";
+        public override Sql Limits => $"SELECT *, CAST(NULL AS integer) AS at_once FROM coordination.admission_limits()";
 
         public override IEnumerable<Sql> Take(AdmissionRequest request, AdmissionBound bound, bool mayLock)
         {
@@ -85,7 +89,7 @@ internal abstract class AdmissionStore
     /// <summary>SQLite has one writer and no logins.</summary>
     private sealed class OnSqlite : AdmissionStore
     {
-        public override Sql Limits => $"SELECT id, max_runs, max_usd FROM admission_limit";
+        public override Sql Limits => $"SELECT id, max_runs, max_usd, NULL AS at_once FROM admission_limit";
 
         public override IEnumerable<Sql> Take(AdmissionRequest request, AdmissionBound bound, bool mayLock)
         {

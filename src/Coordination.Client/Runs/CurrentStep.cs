@@ -69,6 +69,9 @@ internal sealed record StepCaller(Guid RunId, string StepId, string AgentType, E
     /// <inheritdoc cref="StepCommand.RunIdOfKeys"/>
     public Guid RunIdOfKeys { get; init; } = RunId;
 
+    /// <summary>Its run's fairness key, which a detached run inherits.</summary>
+    public string? FairnessKey { get; init; }
+
     /// <summary>Returns the key of the effect inside which the calling code runs, if any.</summary>
     public Func<string?> CurrentEffect { get; init; } = () => null;
 

@@ -15,7 +15,7 @@ internal sealed class SubmissionBuilder(SqlDialect dialect, EnvelopeFactory enve
     /// <summary>Returns null for a child run, which no admission limit covers.</summary>
     public AdmissionRequest? RequestOf(SubmitRun submission, Envelope envelope, SubmitOptions? options) =>
         submission.Parent is null
-            ? new(submission, envelope.Tenant, dialect.TeamLogin) { HasDefaultLimits = options?.HasDefaultLimits is true }
+            ? new(WithInheritedKey(submission), envelope.Tenant, dialect.TeamLogin) { HasDefaultLimits = options?.HasDefaultLimits is true }
             : null;
 
     /// <summary>Returns the hash under which a host stores the plan of a submission.</summary>
@@ -87,6 +87,15 @@ internal sealed class SubmissionBuilder(SqlDialect dialect, EnvelopeFactory enve
             throw new ArgumentException(string.Join(' ', problems.Select(Sentence)), nameof(plan));
         }
     }
+
+    /// <summary>A detached run counts under the key that the host will give it.</summary>
+    private static SubmitRun WithInheritedKey(SubmitRun submission) =>
+        submission is { FairnessKey: null, Origin: not null }
+            ? submission with
+            {
+                FairnessKey = CurrentStep.Value?.FairnessKey,
+            }
+            : submission;
 
     // The contracts' messages begin with the path, the graph's do not.
     private static string Sentence(Problem problem) =>

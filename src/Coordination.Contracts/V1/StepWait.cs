@@ -55,10 +55,13 @@ public static class WaitReason
     /// <summary>The run's start time is in the future. The host reports this reason itself, before it sends the command.</summary>
     public const string StartTime = "start-time";
 
+    /// <summary>The run is queued under an admission limit on runs at once. The host reports this reason itself, before it sends the command.</summary>
+    public const string ConcurrencyLimit = "concurrency-limit";
+
     /// <summary>Any other reason.</summary>
     public const string Other = "suspended";
 
     /// <summary>All reasons that this release knows.</summary>
     public static IReadOnlyList<string> All { get; } =
-    [Backoff, ChildRuns, Paused, NoCompatibleWorker, Sleep, Budget, Backend, Lock, Message, StartTime, Other];
+    [Backoff, ChildRuns, Paused, NoCompatibleWorker, Sleep, Budget, Backend, Lock, Message, StartTime, ConcurrencyLimit, Other];
 }

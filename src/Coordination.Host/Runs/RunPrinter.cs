@@ -80,6 +80,8 @@ internal static class RunPrinter
             output.Line($"to decide    {BallotCommand(ballot)}");
         foreach (var wait in details.LockWaits ?? [])
             output.Line($"blocked      {(wait.StepId is { } step ? $"step {step}" : "the run")} waits for {LockLabels.Of(wait)}");
+        if (details.Queue is { } queue)
+            Queued(queue, output);
         foreach (var hold in details.BudgetHolds ?? [])
             output.Lines(hold.Lines());
         if (run.Outputs is { ValueKind: JsonValueKind.Object } outputs)
@@ -95,6 +97,13 @@ internal static class RunPrinter
     {
         if (erasedAt is not null)
             output.Line($"erased       {Output.When(erasedAt)}: its inputs, outputs and texts were removed");
+    }
+
+    private static void Queued(QueueView queue, Output output)
+    {
+        output.Line($"queued       for {queue.Name}, behind {queue.Running} running and {queue.Waiting} waiting run(s)");
+        foreach (var holder in queue.Holders)
+            output.Line($"place of     run {holder}");
     }
 
     private static void Cost(RunCost? cost, Output output)
@@ -153,7 +162,11 @@ internal static class RunPrinter
                 step.InDoubt ? $"{step.Status} (in doubt)"
                     : step
                         is { Status: "dispatched" or "compensating", WaitReason: not null }
-                            or { WaitReason: Contracts.V1.WaitReason.Lock or Contracts.V1.WaitReason.StartTime }
+                            or {
+                                WaitReason: Contracts.V1.WaitReason.Lock
+                                    or Contracts.V1.WaitReason.StartTime
+                                    or Contracts.V1.WaitReason.ConcurrencyLimit
+                            }
                         ? $"{step.Status} ({step.WaitReason})"
                     : step.Status,
                 step.Attempt == 0 ? "" : $"{step.Attempt}",

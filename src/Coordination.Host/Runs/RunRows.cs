@@ -167,6 +167,9 @@ internal sealed record RunDetails(RunRow Run, IReadOnlyList<StepRow> Steps, IRea
 
     /// <summary>The locks that it waits for, and what blocks them.</summary>
     public IReadOnlyList<LockWait>? LockWaits { get; init; }
+
+    /// <summary>The queue of a concurrency limit in which it waits.</summary>
+    public QueueView? Queue { get; init; }
 }
 
 /// <summary>Where a run may stand.</summary>

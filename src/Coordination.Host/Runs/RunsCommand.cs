@@ -236,6 +236,9 @@ internal static class RunsCommand
                     Undo = await admin.Tree.UndoAsync(details.Run.RunId, cancellationToken),
                     Rerun = await admin.Tree.RerunsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     LockWaits = await admin.Locks.WaitsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
+                    Queue = details.Steps.Any(step => step.WaitReason == Contracts.V1.WaitReason.ConcurrencyLimit)
+                        ? await admin.Tree.QueueAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken)
+                        : null,
                     Messages = await MessageViews.OfAsync(admin.Units, details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     Cost = (await admin.Runs.GetAsync(details.Run.RunId, cancellationToken))?.Cost,
                     BudgetHolds = await new BudgetViews(admin.Views).HoldsAsync(

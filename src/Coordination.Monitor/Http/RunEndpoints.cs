@@ -249,6 +249,10 @@ internal static class RunEndpoints
                 !isPast && summary.Status is "failed" or "cancelled" or "expired" ? await tree.StandingAsync(file.Run.RunId, stop) : null,
             Rerun = await tree.RerunsAsync(file.Run.RunId, stop),
             HeldBy = isPast || summary.EndedAt is not null ? [] : await tree.HeldByAsync(file.Run.RunId, stop),
+            Queue =
+                !isPast && file.Steps.Any(step => step.WaitReason == Contracts.V1.WaitReason.ConcurrencyLimit)
+                    ? await tree.QueueAsync(file.Run.RunId, stop)
+                    : null,
             GoodRunId = file.Erasure is null ? await page.Marks.GoodRunAsync(summary, stop) : null,
             ErasedAt = file.Erasure?.At,
             Priority = file.Run.Priority,

@@ -1,4 +1,5 @@
 using Coordination.Persistence;
+using Coordination.Workers;
 
 namespace Coordination.Operations;
 
@@ -43,7 +44,8 @@ internal sealed class AdmissionCallers(IQueries queries, IReadOnlyList<Admission
     private Task<IReadOnlyList<AdmissionCaller?>> ByRunsAsync(CancellationToken cancellationToken) =>
         queries.QueryAsync(
             $"""
-            SELECT s.bucket, r.tenant, r.requester, count(*) AS runs, CAST(sum(count(*)) OVER (PARTITION BY s.bucket) AS bigint) AS taken
+            SELECT s.bucket, r.tenant, r.requester, min(r.name) AS name, min(r.fairness_key) AS fairness_key,
+              count(*) AS runs, CAST(sum(count(*)) OVER (PARTITION BY s.bucket) AS bigint) AS taken
             FROM (SELECT DISTINCT run_id, bucket FROM coordination.admission_slot) AS s LEFT JOIN coordination.run r ON r.run_id = s.run_id
             GROUP BY s.bucket, r.tenant, r.requester ORDER BY runs DESC, 1, 2, 3 LIMIT {MaxRows:literal}
             """,
@@ -52,8 +54,7 @@ internal sealed class AdmissionCallers(IQueries queries, IReadOnlyList<Admission
                 // A submission has no run, and so no caller, until a host accepts it.
                 if (row.TextOrNull("requester") is not { } requester)
                     return null;
-                var bucket = row.Text("bucket");
-                var covered = bucket.StartsWith(CallerPrefix, StringComparison.Ordinal) ? CallerPrefix + requester : bucket;
+                var covered = Covered(row, requester);
                 return LimitsOf(covered).FirstOrDefault(one => one.MaxRuns is not null) is { } limit
                     ? new AdmissionCaller(
                         limit.Id,
@@ -93,6 +94,22 @@ internal sealed class AdmissionCallers(IQueries queries, IReadOnlyList<Admission
             },
             cancellationToken
         );
+
+    /// <summary>Returns the name that limits are matched against. The runs of a key's or a workflow's bucket all have the same one.</summary>
+    private static string Covered(Row row, string requester)
+    {
+        var bucket = row.Text("bucket");
+        return bucket.Split(':')[0] switch
+        {
+            "caller" => CallerPrefix + requester,
+            "key" => Of(AdmissionScope.Key),
+            "workflow" => Of(AdmissionScope.Workflow),
+            _ => bucket,
+        };
+
+        string Of(AdmissionScope scope) =>
+            AdmissionRules.IdOf(scope, QueueNames.Of(scope, row.Text("name"), row.Text("tenant"), row.TextOrNull("fairness_key")));
+    }
 
     private IEnumerable<AdmissionLimit> LimitsOf(string covered) =>
         AdmissionRules

@@ -43,6 +43,7 @@ internal static class ReleaseGaps
         (Host, new(0, 6), "counting a failed voter as silent"),
         (Host, new(0, 6), "keeping an agent from undoing its effects after a child run's pivot"),
         (Host, new(0, 7), "crediting a long step's progress, and asking whether it may go on"),
+        (Host, new(0, 7), "admission limits of keys, tenants and workflows"),
     ];
 
     /// <summary>Lists the features that a process of this role and release does not enforce.</summary>

@@ -2,9 +2,6 @@ using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
-/// <summary>A host, the time of its last heartbeat, and its release. Hosts of 0.4 state none.</summary>
-internal sealed record HostHeartbeat(string Name, DateTimeOffset At, string? LibraryVersion = null);
-
 /// <summary>
 /// The evidence that hosts are running. <c>coordination host</c> renews a lease. Earlier releases and applications that host runs themselves have
 /// none, and are recognized by their work.
@@ -15,9 +12,7 @@ internal sealed record HostHeartbeat(string Name, DateTimeOffset At, string? Lib
 /// <param name="IsHere">This process is a host.</param>
 internal sealed record HostPresence(DateTimeOffset Now, IReadOnlyList<HostHeartbeat> Hosts, DateTimeOffset? WorkedAt, bool IsHere)
 {
-    public static readonly TimeSpan Lease = TimeSpan.FromMinutes(1);
-    private const string Prefix = "host ";
-    private const string AnyHost = Prefix + "%";
+    public static readonly TimeSpan Lease = HostHeartbeats.Lease;
 
     public int Live => Hosts.Count(host => IsRecent(host.At));
 
@@ -41,15 +36,7 @@ internal sealed record HostPresence(DateTimeOffset Now, IReadOnlyList<HostHeartb
     }
 
     public static Task<IReadOnlyList<HostHeartbeat>> HeartbeatsAsync(IQueries queries, CancellationToken cancellationToken) =>
-        queries.QueryAsync(
-            $"SELECT name, owner, until_at FROM coordination.monitor_turn WHERE name LIKE {AnyHost} ORDER BY until_at DESC LIMIT 200",
-            row => new HostHeartbeat(
-                row.Text("owner"),
-                row.Time("until_at") - Lease,
-                row.Text("name") == Prefix + row.Text("owner") ? null : row.Text("name").Split(' ')[^1]
-            ),
-            cancellationToken
-        );
+        queries.QueryAsync(HostHeartbeats.Newest(Sql.Empty), HostHeartbeats.Read, cancellationToken);
 
     /// <summary>
     /// Renews a host's lease, whose name ends with the release. Deletes those that expired an hour ago, and that of a predecessor with the same
@@ -57,7 +44,7 @@ internal sealed record HostPresence(DateTimeOffset Now, IReadOnlyList<HostHeartb
     /// </summary>
     public static async Task RenewAsync(IUnitOfWorkFactory units, string host, CancellationToken cancellationToken)
     {
-        var (name, old) = ($"{Prefix}{host} {ThisProcess.LibraryVersion}", TimeSpan.FromHours(-1));
+        var (name, old) = ($"{HostHeartbeats.Prefix}{host} {ThisProcess.LibraryVersion}", TimeSpan.FromHours(-1));
         await units.ExecuteAsync(
             $"""
             INSERT INTO coordination.monitor_turn (name, owner, until_at) VALUES ({name}, {host}, {Lease:fromNow})
@@ -68,7 +55,7 @@ internal sealed record HostPresence(DateTimeOffset Now, IReadOnlyList<HostHeartb
         await units.ExecuteAsync(
             $"""
             DELETE FROM coordination.monitor_turn
-            WHERE name LIKE {AnyHost} AND (until_at < {old:fromNow} OR (owner = {host} AND name <> {name}))
+            WHERE name LIKE {HostHeartbeats.AnyHost} AND (until_at < {old:fromNow} OR (owner = {host} AND name <> {name}))
             """,
             cancellationToken
         );

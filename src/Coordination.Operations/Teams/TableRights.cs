@@ -142,6 +142,7 @@ internal static class TableRights
         "__migrations_runs",
         "admission_erased_spend",
         "admission_limit",
+        "admission_queue",
         "admission_refusal",
         "admission_slot",
         "agent_contract",
@@ -254,6 +255,7 @@ internal static class TableRights
     /// <summary>Functions that run with the rights of the tables' owner. Each checks who calls it.</summary>
     public static IReadOnlyList<string> Functions { get; } =
     [
+        "admission_leave",
         "admission_limits",
         "admission_refused",
         "admission_release",

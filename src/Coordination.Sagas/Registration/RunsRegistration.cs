@@ -80,7 +80,10 @@ public static class RunsRegistration
                 Admission = new AdmissionGate(
                     services.GetRequiredService<IUnitOfWorkFactory>(),
                     services.GetRequiredService<TimeProvider>()
-                ),
+                )
+                {
+                    IsOfHost = true,
+                },
             },
             new RunMail(
                 services.GetRequiredService<EnvelopeFactory>(),
@@ -107,6 +110,8 @@ public static class RunsRegistration
         builder.Services.AddHostedService(services => services.GetRequiredService<SpendSettler>());
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<LockSweep>(services, settings.KeepEnded));
         builder.Services.AddHostedService(services => services.GetRequiredService<LockSweep>());
+        builder.Services.AddSingleton<QueueSweep>();
+        builder.Services.AddHostedService(services => services.GetRequiredService<QueueSweep>());
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<WaitSweep>(services, settings.LookAfter));
         builder.Services.AddHostedService(services => services.GetRequiredService<WaitSweep>());
         builder.Services.AddScheduleStore().AddSingleton<ScheduleSweep>();

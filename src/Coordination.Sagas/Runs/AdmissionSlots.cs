@@ -16,9 +16,17 @@ internal sealed class AdmissionSlots(RunStore store, KnownTeams teams)
     public async ValueTask<SubmissionVerdict> TakeAsync(SubmitRun submission, SubmissionVerdict.Start start, RunDelivery delivery)
     {
         var (work, cause, team, token) = delivery;
+        if (store.Admission is not { } gate)
+            return start;
+        var limits = await gate.LimitsAsync(within: null, token);
         // The run joins no other, so its business scope must not exempt it.
-        var request = new AdmissionRequest(submission with { BusinessScope = null }, cause.Tenant, team?.Login);
-        if (store.Admission is not { } gate || await gate.BoundsAsync(request, within: null, token) is not { Count: > 0 } bounds)
+        var counted = submission with
+        {
+            BusinessScope = null,
+            FairnessKey = await KeyOfAsync(submission, limits, delivery),
+        };
+        var request = new AdmissionRequest(counted, cause.Tenant, team?.Login);
+        if (AdmissionRules.BoundsOf(request, limits) is not { Count: > 0 } bounds)
             return start;
 
         // A client locks a turn's conversation before its limits, and may keep it locked for long.
@@ -44,7 +52,13 @@ internal sealed class AdmissionSlots(RunStore store, KnownTeams teams)
             await work.QueryAsync($"DELETE FROM coordination.admission_slot WHERE run_id = {submission.RunId} {ofHost}", _ => 1, token);
             return start with { FullLimit = refusal.LimitId };
         }
-        var path = refusal.Cause == AdmissionRefusal.AgentRuns ? "plan.steps" : "requester";
+        var path = refusal.Cause switch
+        {
+            AdmissionRefusal.AgentRuns => "plan.steps",
+            AdmissionRefusal.KeyRuns => "fairnessKey",
+            AdmissionRefusal.WorkflowRuns => "plan.name",
+            _ => "requester",
+        };
         return new SubmissionVerdict.Reject([
             new Problem
             {
@@ -65,6 +79,7 @@ internal sealed class AdmissionSlots(RunStore store, KnownTeams teams)
             RunId = Guid.NewGuid(),
             Plan = run.Plan,
             Requester = run.Requester,
+            FairnessKey = saga.FairnessKey,
         };
         var team = (await teams.GetAsync(token)).Values.FirstOrDefault(one => Watchers.Has(saga.WatchedBy, one));
         var request = new AdmissionRequest(claim, saga.Tenant, team?.Login);
@@ -78,6 +93,23 @@ internal sealed class AdmissionSlots(RunStore store, KnownTeams teams)
         await FreeAsync(work, run.RunId, token);
         await work.QueryAsync($"UPDATE coordination.admission_slot SET run_id = {run.RunId} WHERE run_id = {claim.RunId}", _ => 1, token);
         return null;
+    }
+
+    /// <summary>A detached run inherits its origin's key, which is read only if a limit on the unfinished runs of keys could cover its workflow.</summary>
+    private async ValueTask<string?> KeyOfAsync(SubmitRun submission, IReadOnlyList<AdmissionLimit> limits, RunDelivery delivery)
+    {
+        if (submission is not { FairnessKey: null, Origin: not null })
+            return submission.FairnessKey;
+        var prefix = AdmissionRules.IdOf(
+            AdmissionScope.Key,
+            QueueNames.Of(AdmissionScope.Key, submission.Plan.Name, delivery.Cause.Tenant, key: null)
+        );
+        return AdmissionRules
+            .Covering(prefix, limits)
+            .Concat(limits.Where(limit => limit.Id.StartsWith(prefix, StringComparison.Ordinal)))
+            .Any(limit => limit.MaxRuns is not null)
+            ? (await store.Chains.OriginAsync(submission, delivery))?.FairnessKey
+            : null;
     }
 
     private static async Task<bool> IsConfirmedAsync(IUnitOfWork work, Guid runId, string login, CancellationToken cancellationToken) =>

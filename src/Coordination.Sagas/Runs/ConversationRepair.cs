@@ -48,7 +48,7 @@ internal sealed class ConversationRepair(IUnitOfWorkFactory units, EnvelopeFacto
               WHEN NOT t.admitted THEN {IsRefused} OR t.interrupted OR t.sent_at < {-AdmissionLimit:fromNow}
               WHEN r.run_id IS NULL OR r.ended_at IS NOT NULL THEN TRUE
               WHEN t.interrupted THEN r.status = 'Running'
-              ELSE t.number = c.settled_turn + 1 AND NOT EXISTS (
+              ELSE t.number = c.settled_turn + 1 AND NOT EXISTS (SELECT 1 FROM coordination.admission_queue q WHERE q.run_id = t.run_id) AND NOT EXISTS (
                 SELECT 1 FROM coordination.run_history h WHERE h.run_id = t.run_id AND h.type IN ({HistoryEvents.StepResumed}, {HistoryEvents.StepDispatched}))
               END
             ORDER BY t.conversation_id, t.number LIMIT {PageSize}

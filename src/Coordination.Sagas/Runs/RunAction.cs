@@ -106,6 +106,9 @@ public sealed record Decision
     /// <summary>Whether the decision depends on child runs that the context lacked. It may differ once they are loaded.</summary>
     internal bool NeedsChildren { get; init; }
 
+    /// <summary>Whether the decision lets the run begin. It may differ once the run has asked for its places under the concurrency limits.</summary>
+    internal bool NeedsPlaces { get; init; }
+
     /// <summary>The journals that the decision depends on and that the context lacked.</summary>
     internal IReadOnlyCollection<JournalKey> NeededJournals { get; init; } = [];
 
@@ -167,6 +170,9 @@ public sealed record RunContext(DateTimeOffset Now, double Jitter, RunLimits Lim
 
     /// <summary>The admission limit that has no slot for a run which must not be rejected; null if the run has its slots.</summary>
     internal string? FullLimit { get; init; }
+
+    /// <summary>The standing of a run that is about to begin; null if it has not asked for places, or no concurrency limit covers it.</summary>
+    internal QueueVerdict? Queue { get; init; }
 
     /// <summary>Whether the timer message is not the run's own timer, which is still pending.</summary>
     internal bool IsNotDue { get; init; }

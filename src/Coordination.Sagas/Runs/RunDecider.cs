@@ -34,6 +34,7 @@ internal sealed partial class RunDecider(RunState state, RunContext context)
             Refusal = refusal,
             RefusalDetail = refusalDetail,
             NeedsChildren = needsChildren,
+            NeedsPlaces = needsPlaces,
             NeededJournals = neededJournals,
             StepTransitions = stepTransitions,
             PausedFor = pausedFor,

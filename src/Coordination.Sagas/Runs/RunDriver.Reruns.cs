@@ -60,7 +60,9 @@ public sealed partial class RunDriver
             : delivery;
         switch (await admission.CheckAsync(submission with { Plan = TurnContract.Unmarked(submission.Plan) }, onBehalf, continues: true))
         {
-            case SubmissionVerdict.Start { FullLimit: { } limit } when continuation.Locks.Count > 0:
+            case SubmissionVerdict.Start admitted
+                when continuation.Locks.Count > 0
+                    && (admitted.FullLimit ?? await queues.FullLimitAsync(continuation.Source.Row, submission.Plan, delivery)) is { } limit:
                 Refuse($"The admission limit {limit} is full, and another run could take the locks meanwhile. Try again later.");
                 break;
             case SubmissionVerdict.Start start:

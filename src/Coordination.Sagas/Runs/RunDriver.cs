@@ -4,6 +4,7 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
+using Coordination.Sagas.Locks;
 using Coordination.Sagas.Registry;
 using MassTransit;
 using Microsoft.Extensions.Logging;
@@ -21,6 +22,7 @@ public sealed partial class RunDriver
     private readonly RunAdmission admission;
     private readonly RunAttempts attempts;
     private readonly RunWriter writer;
+    private readonly RunQueues queues;
     private readonly MessageIntake messages;
     private readonly DatabaseClock clock;
     private readonly RunMetrics metrics;
@@ -50,7 +52,8 @@ public sealed partial class RunDriver
         (this.metrics, this.reach, this.teams, this.jitter, this.logger) = (metrics, reach, teams, jitter, logger);
         admission = new RunAdmission(limits, store, teams, contracts, schemas, clock);
         this.attempts = new RunAttempts(store, attempts, window, clock);
-        writer = new RunWriter(store, mail, this.attempts, attempts, metrics, ends, logger);
+        queues = new RunQueues(store, mail, teams);
+        writer = new RunWriter(store, mail, queues, this.attempts, attempts, metrics, ends, logger);
         messages = new MessageIntake(mail, ends, logger);
     }
 
@@ -150,6 +153,7 @@ public sealed partial class RunDriver
             facts => RunRules.Decide(before, message, facts),
             await FactsAsync(message, before, saga, delivery),
             before,
+            saga,
             isLockWake: message is RunTimerDue { Kind: LockWake.Kind },
             delivery
         );
@@ -209,6 +213,7 @@ public sealed partial class RunDriver
         Func<RunContext, Decision> decide,
         RunContext known,
         RunState? before,
+        RunSaga saga,
         bool isLockWake,
         RunDelivery delivery
     )
@@ -218,13 +223,7 @@ public sealed partial class RunDriver
         var (runId, tenant) = (decision.Next.RunId, cause.Tenant);
         var locking = decision.Next.Locks is null
             ? null
-            : new RunLocking(
-                runId,
-                before,
-                isLockWake,
-                names => store.Locks.LoadAsync(work, tenant, runId, names, token),
-                names => store.Locks.RecordsAsync(work, tenant, names, token)
-            );
+            : new RunLocking(runId, before, isLockWake, LoadLocksAsync, names => store.Locks.RecordsAsync(work, tenant, names, token));
         var cancelled = new HashSet<RunAction.CancelStep>();
         while (await LearnAsync() is { } more)
             decision = decide(known = more);
@@ -236,8 +235,22 @@ public sealed partial class RunDriver
         }
         return (decision, known);
 
+        async ValueTask<IReadOnlyList<LockRow>> LoadLocksAsync(string[] names)
+        {
+            // The decision may end the run, which then needs its queues. Those are locked before the names.
+            if (before is { HasJoinedQueue: true, IsTerminal: false })
+                await RunQueues.LockAsync(saga, before.Plan, delivery);
+            return await store.Locks.LoadAsync(work, tenant, runId, names, token);
+        }
+
         async ValueTask<RunContext?> LearnAsync()
         {
+            if (
+                decision.NeedsPlaces
+                && known.Queue is null
+                && await queues.EnterAsync(saga, decision.Next.Plan, isQueued: before?.HasJoinedQueue is true, delivery) is { } verdict
+            )
+                return known with { Queue = verdict };
             // Few decisions depend on child runs, so these are loaded only when the rules ask for them.
             if (decision.NeedsChildren)
                 return known with { Called = await store.ChildrenAsync(work, runId, token) };
@@ -357,6 +370,7 @@ public sealed partial class RunDriver
                 FullLimit = start.FullLimit,
             },
             before: null,
+            saga,
             isLockWake: false,
             delivery
         );

@@ -233,6 +233,10 @@ internal sealed partial class RunMail(EnvelopeFactory envelopes, RunLimits limit
     public void WakeTurn(IUnitOfWork work, Guid runId, string tenant) =>
         work.Send(LockWake.Of(envelopes, runId, tenant, ConversationTurns.WakeKind));
 
+    /// <summary>Tells a run that it is the first in a queue that may have room.</summary>
+    public void WakeInQueue(IUnitOfWork work, QueueWaiter run) =>
+        work.Send(LockWake.Of(envelopes, run.RunId, run.Tenant, RunQueues.WakeKind));
+
     private void CompensateChild(IUnitOfWork work, RunSaga saga, RunState run, RunAction.CompensateChild undo, Envelope cause)
     {
         var why = run switch

@@ -79,7 +79,7 @@ public static class RunRules
         else if (startAt > context.Now)
             decider.WaitForStart(startAt);
         else
-            decider.Advance();
+            decider.Begin();
         return decider.Decide(before: null);
     }
 
@@ -150,6 +150,9 @@ public static class RunRules
                 break;
             case RunTimerDue { Kind: ConversationTurns.WakeKind }:
                 decider.EarlierTurnsEnded();
+                break;
+            case RunTimerDue { Kind: RunQueues.WakeKind }:
+                decider.WokenInQueue();
                 break;
             case RunTimerDue due:
                 decider.TimerDue(due);

@@ -94,7 +94,7 @@ public sealed class RunSaga : SagaStateMachineInstance, IDecidingSaga
     public string? Locks { get; set; }
 
     /// <summary>
-    /// Equals <see cref="Version"/> in a run with locks, reused steps or a start time. A constraint requires that, so an older host, which would ignore the locks or compensate the
+    /// Equals <see cref="Version"/> in a run with locks, reused steps, a start time or a place in a queue. A constraint requires that, so an older host, which would ignore the locks or compensate the
     /// reused steps, cannot change such a run.
     /// </summary>
     public int? LockVersion
@@ -170,6 +170,7 @@ public sealed class RunSaga : SagaStateMachineInstance, IDecidingSaga
                 step.ReusedFrom is not null || step.Continuation is not null || step.StartsAt is not null
             );
         }
+        needsNewerHost |= state.HasJoinedQueue;
         DeadlineAt = state.DeadlineAt;
         StoodUntil = state.StoodUntil;
         var undone = CompensatedWork.Of(state);

@@ -105,6 +105,9 @@ public sealed record RunState
     [JsonInclude]
     internal RunLocks? Locks { get; init; }
 
+    /// <summary>Whether it waits for, or holds, a place under a concurrency limit.</summary>
+    internal bool HasJoinedQueue => Steps is [{ HasJoinedQueue: true }, ..];
+
     /// <summary>Returns the run's requests for locks, waiting or granted.</summary>
     internal Dictionary<LockKey, LockHold> LockRequests()
     {
@@ -417,6 +420,10 @@ public sealed record StepState
     [JsonInclude]
     internal bool? AwaitsAdmission { get; init; }
 
+    /// <summary>In a run's first step: whether the run has joined the queue of a concurrency limit, which it must leave at its end.</summary>
+    [JsonInclude]
+    internal bool? HasJoinedQueue { get; init; }
+
     internal bool IsCleanUpDue => CleanUp?.Stage == CleanUpStage.Due;
 
     /// <summary>Whether it has a clean-up that has not completed.</summary>
@@ -442,6 +449,9 @@ public sealed record StepState
 
     /// <summary>The run's start time, while the step waits for it.</summary>
     internal DateTimeOffset? StartsAt => Status == StepStatus.Pending && Wait?.Reason == WaitReason.StartTime ? Wait.Until : null;
+
+    /// <summary>Whether it waits for its run's places under the concurrency limits.</summary>
+    internal bool IsWaitingForPlace => Status == StepStatus.Pending && Wait?.Reason == WaitReason.ConcurrencyLimit;
 
     /// <summary>Whether the step has done nothing under its locks yet, so that it can release them. A continued step has worked under them before.</summary>
     internal bool IsOnFirstLockedAttempt =>

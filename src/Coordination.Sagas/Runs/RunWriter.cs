@@ -10,6 +10,7 @@ namespace Coordination.Sagas.Runs;
 internal sealed class RunWriter(
     RunStore store,
     RunMail mail,
+    RunQueues queues,
     RunAttempts attempts,
     Attempts claims,
     RunMetrics metrics,
@@ -79,6 +80,8 @@ internal sealed class RunWriter(
                 LogEnd(next);
             if (TurnContract.IsIn(next.Plan))
                 await ConversationTurns.RunEndedAsync(next, mail, delivery);
+            if (next.HasJoinedQueue)
+                await queues.LeaveAsync(saga, next.Plan, delivery);
             NotifyEnd(next.RunId, ParentOf(saga), delivery);
         }
         work.OnCommitted(() => Failpoint.Hit(Failpoints.SagaCommitted));

@@ -34,7 +34,10 @@ internal sealed record StepAt
             Status is StepStatusNames.Dispatched or StepStatusNames.Compensating
             || (
                 Status is StepStatusNames.Pending or StepStatusNames.CompensationWait
-                && field?.Reason is Contracts.V1.WaitReason.Lock or Contracts.V1.WaitReason.StartTime
+                && field?.Reason
+                    is Contracts.V1.WaitReason.Lock
+                        or Contracts.V1.WaitReason.StartTime
+                        or Contracts.V1.WaitReason.ConcurrencyLimit
             )
                 ? field
                 : null;

@@ -28,6 +28,14 @@ internal sealed class IdleEngine(IServiceProvider services, IUnitOfWorkFactory u
                 idle = await ReadAsync(cancellationToken);
             }
 
+            // A limit may have been raised or removed.
+            if (idle?.Steps.Any(step => step.Reason == WaitReason.ConcurrencyLimit) is true)
+            {
+                using var sweep = ActivatorUtilities.CreateInstance<QueueSweep>(services);
+                await sweep.SweepAsync(cancellationToken);
+                idle = await ReadAsync(cancellationToken);
+            }
+
             if (idle is not null)
             {
                 return idle;

@@ -33,9 +33,11 @@ internal sealed record IdleState(IReadOnlyList<PendingWork> Work, IReadOnlyList<
             return false;
         }
 
-        // Another run may release the lock, send the message, or be an earlier turn, for which a step waits as for a start time without an end.
+        // Another run may release the lock or the place, send the message, or be an earlier turn, for which a step waits as for a start time without an end.
         var needsOthers = steps.Exists(step =>
-            step is { Reason: WaitReason.Lock or WaitReason.Message } or { Reason: WaitReason.StartTime, HasEnd: false }
+            step
+                is { Reason: WaitReason.Lock or WaitReason.ConcurrencyLimit or WaitReason.Message }
+                    or { Reason: WaitReason.StartTime, HasEnd: false }
         );
         return Work.Any(work => work.DueAt < deadline && IsProgress(work, questions) && (needsOthers || Concerns(work, tree, steps)));
     }

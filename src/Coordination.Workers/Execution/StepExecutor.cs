@@ -59,6 +59,7 @@ internal sealed class StepExecutor(
                 {
                     RunIdOfKeys = command.RunIdOfKeys,
                     CurrentEffect = () => EffectScope.Current?.Key,
+                    FairnessKey = command.FairnessKey,
                     FlushAsync = () => effects?.FlushAsync() ?? Task.CompletedTask,
                     MessageId = effects is null ? null : effects.MessageId,
                     WarnOrRefuse = effects is null ? null : effects.WarnOrRefuse,

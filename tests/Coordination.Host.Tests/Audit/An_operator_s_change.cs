@@ -115,7 +115,7 @@ public sealed class An_operator_s_change(WatchedInstallation site) : IClassFixtu
         }
 
         (await PostAsync("set", "agent", -1)).Status.ShouldBe(400);
-        (await PostAsync("set", "tenant", 1)).Status.ShouldBe(400);
+        (await PostAsync("set", "customer", 1)).Status.ShouldBe(400);
         (await PostAsync("remove", "agent", null)).Status.ShouldBe(200);
         (await PostAsync("remove", "agent", null)).Status.ShouldBe(404);
         (await EntriesAsync("admission.set")).ShouldBe([

@@ -39,6 +39,7 @@ internal static class StoredColumns
     /// <summary>Content that the engine deletes when the work has ended.</summary>
     private static readonly string[] Transient = Parse(
         """
+        admission_queue: bucket name
         admission_slot: bucket
         agent_order: fairness_key
         lock_name: name
@@ -74,6 +75,7 @@ internal static class StoredColumns
         __migrations_monitor: MigrationId ProductVersion
         __migrations_runs: MigrationId ProductVersion
         __migrations_workers: MigrationId ProductVersion
+        admission_queue: tenant
         admission_slot: team
         agent_contract: agent_type contract
         agent_instance: agent_type instance build contracts

@@ -31,6 +31,11 @@ public abstract class AdmissionSite(bool onServers) : IAsyncLifetime
     public DbConnection Connect() =>
         onServers ? new NpgsqlConnection(database) : new SqliteConnection($"Data Source={database};Pooling=False");
 
+    public string Database => database;
+
+    /// <summary>The first and the last call of each root run's steps, in their order.</summary>
+    public ConcurrentQueue<(Guid Run, bool IsFirst)> Calls { get; } = new();
+
     public TaskCompletionSource Gate(Guid run) => gates.GetOrAdd(run, _ => new(TaskCreationOptions.RunContinuationsAsynchronously));
 
     /// <summary>Completes when a step that submits a detached run is executed again.</summary>
@@ -93,7 +98,7 @@ public abstract class AdmissionSite(bool onServers) : IAsyncLifetime
 
     public sealed class OnServers() : AdmissionSite(onServers: true);
 
-    public sealed record Job(bool HasChild = false, decimal Usd = 0, Guid? Detached = null);
+    public sealed record Job(bool HasChild = false, decimal Usd = 0, Guid? Detached = null, bool Fails = false);
 
     private sealed class Worker(AdmissionSite site, RunClient runs) : IAgent<Job, Job>
     {
@@ -101,7 +106,10 @@ public abstract class AdmissionSite(bool onServers) : IAsyncLifetime
 
         public async Task<Job> ExecuteAsync(Job job, AgentContext context, CancellationToken cancellationToken)
         {
+            site.Calls.Enqueue((context.RootRunId, true));
             await site.Gate(context.RootRunId).Task.WaitAsync(cancellationToken);
+            if (job.Fails && context.Attempt == 1)
+                throw new PermanentFailure("The job is invalid.");
             if (job.HasChild)
                 await context.CallAsync("child", Plan.Named("child").Step("one", "single", new Job()), cancellationToken);
             if (job.Detached is { } detached)
@@ -118,6 +126,7 @@ public abstract class AdmissionSite(bool onServers) : IAsyncLifetime
             }
             if (job.Usd > 0)
                 await context.Effect(Paid, job, (_, _) => Task.FromResult(true));
+            site.Calls.Enqueue((context.RootRunId, false));
             return job;
         }
     }

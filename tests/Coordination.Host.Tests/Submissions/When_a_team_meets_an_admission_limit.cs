@@ -77,12 +77,56 @@ public sealed class When_a_team_meets_an_admission_limit(TeamInstallation instal
         }
     }
 
+    [Fact]
+    public async Task Its_client_is_refused_at_the_limit_of_a_key_and_uses_up_none_of_another_login()
+    {
+        var (plan, options) = (
+            Plan.Named("keyed").Step("one", "blue-work", new TeamInstallation.Parcel(1)),
+            new SubmitOptions { FairnessKey = "acme" }
+        );
+        await TypeAsync(installation.Owner, "set", "key", "keyed/*", "--at-once", "1", "--runs", "2");
+        try
+        {
+            Guid[] runs =
+            [
+                await installation.Shop.SubmitAsync(plan, options, Token),
+                await installation.Shop.SubmitAsync(plan, options, Token),
+            ];
+
+            var refusal = await Should.ThrowAsync<AdmissionException>(installation.Shop.SubmitAsync(plan, options, Token));
+
+            refusal.Cause.ShouldBe(AdmissionRefusal.KeyRuns);
+            var operators = new RunClient(
+                installation.Host<IUnitOfWorkFactory>(),
+                installation.Host<EnvelopeFactory>(),
+                TimeProvider.System
+            );
+            var other = await operators.SubmitAsync(plan, options, Token);
+            installation.Open(other);
+            (await operators.WaitAsync(other, TeamInstallation.MaxWait, Token)).Status.ShouldBe("completed");
+            Array.ForEach(runs, run => installation.Open(run));
+            foreach (var run in runs)
+                (await installation.Shop.WaitAsync(run, TeamInstallation.MaxWait, Token)).Status.ShouldBe("completed");
+        }
+        finally
+        {
+            await TypeAsync(installation.Owner, "remove", "key", "keyed/*");
+        }
+    }
+
     [Theory]
     [InlineData("set agent a", ExitCode.Usage, "needs a number of runs")]
     [InlineData("set agent a --runs 100001", ExitCode.Usage, "from 0 to 100,000")]
     [InlineData("set agent a --usd-per-day 5", ExitCode.Usage, "Only a caller")]
     [InlineData("set caller a*b --runs 1", ExitCode.Usage, "only the last may be *")]
-    [InlineData("set tenant a --runs 1", ExitCode.Usage, "agent, caller or team")]
+    [InlineData("set customer a --runs 1", ExitCode.Usage, "agent, caller, team, key, tenant or workflow")]
+    [InlineData("set agent a --at-once 1", ExitCode.Usage, "Only a key, a tenant or a workflow")]
+    [InlineData("set key a/* --at-once 0", ExitCode.Usage, "from 1 to 100,000")]
+    [InlineData("set key acme --at-once 1", ExitCode.Usage, "WORKFLOW/TENANT/KEY")]
+    [InlineData("set key */default/acme --at-once 1", ExitCode.Usage, "Only the last character")]
+    [InlineData("set key import/*/acme --at-once 1", ExitCode.Usage, "only the last character")]
+    [InlineData("set key import/default/50% --at-once 1", ExitCode.Usage, "% as %25")]
+    [InlineData("set tenant Shop --at-once 1", ExitCode.Usage, "a-z, 0-9")]
     [InlineData("remove agent a", ExitCode.NotFound, "There is no limit agent:a")]
     public async Task A_mistyped_command_says_what_is_wrong(string line, int exitCode, string text)
     {

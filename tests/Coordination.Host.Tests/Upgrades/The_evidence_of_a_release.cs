@@ -1,3 +1,5 @@
+using Coordination.Client;
+
 namespace Coordination.Host.Tests.Upgrades;
 
 public sealed class The_evidence_of_a_release

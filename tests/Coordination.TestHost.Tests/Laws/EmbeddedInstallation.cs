@@ -176,6 +176,7 @@ internal sealed class EmbeddedInstallation : Installation
                 PayoutAgents.AddTo(coordination.Services, this);
                 SagaAgents.AddTo(coordination.Services, this);
                 JobAgents.AddTo(coordination.Services, this);
+                Archive.AddTo(coordination.Services, this);
                 AddOperator(coordination.Services);
             },
             Options with

@@ -82,11 +82,19 @@ internal sealed class Generator
         new(
             seed,
             KeepConversations: TimeSpan.FromDays(seed % 2 == 0 ? 10 : 60),
-            [.. new Generator(seed).DrawOperations(TestDefaults.OfSeed(seed)), .. JobMoves.OfHistory(seed)]
+            [.. new Generator(seed).DrawOperations(TestDefaults.OfSeed(seed)), .. JobMoves.OfHistory(seed), .. UnderLimits(seed)]
         )
         {
             KeepsAnswers = seed % 2 == 0 ? Channel.Handwritten : Channel.Hosted,
             UsesHttp = seed % 3 == 0,
+        };
+
+    private static Operation[] UnderLimits(int seed) =>
+        (seed % 10) switch
+        {
+            2 or 7 => [Crowd.Draw(new Random(seed))],
+            3 => [new OneAtATime(Saga.Draw(new Random(seed)))],
+            _ => [],
         };
 
     private List<Operation> DrawOperations(string defaults)

@@ -18,6 +18,7 @@ internal abstract class Installation : IAsyncDisposable
     public Ledger Ledger { get; set; } = new();
     public Suppliers Suppliers { get; set; } = new();
     public Till Till { get; } = new();
+    public Archive Archive { get; } = new();
     public Build Build { get; set; } = new();
 
     /// <inheritdoc cref="History.KeepsAnswers"/>

@@ -22,6 +22,7 @@ internal enum Law
     AContinuationRepeatsNothing = 15,
     AnActHasOneOwner = 16,
     ARepairedRunGoesOn = 17,
+    ALimitLetsRunsStartInOrder = 18,
 }
 
 internal sealed class Violation(Law law, string message) : Exception(message)
@@ -114,6 +115,11 @@ internal enum Outcome
     RestoreNamedADenial,
     LostRefusalRejected,
     InterruptionAtLimit,
+
+    QueueMovedAfterExpiry,
+    QueueMovedAfterCrash,
+    QueueMovedAfterRestore,
+    QueueMovedAfterRaise,
 
     ActOfCompensatedChildStands,
     RecordStands,

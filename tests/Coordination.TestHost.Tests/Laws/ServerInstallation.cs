@@ -21,6 +21,7 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
         .. PayoutAgents.Types,
         .. SagaAgents.Types,
         .. JobAgents.Types,
+        Archive.Importer.AgentType,
     ];
 
     private readonly string password = Guid.NewGuid().ToString("N");
@@ -187,6 +188,7 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
             PayoutAgents.AddTo(services, this);
             SagaAgents.AddTo(services, this);
             JobAgents.AddTo(services, this);
+            Archive.AddTo(services, this);
         });
 
     private async Task StopAllAsync()

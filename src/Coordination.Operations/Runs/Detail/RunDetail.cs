@@ -46,6 +46,10 @@ public sealed record RunDetail(
     [JsonInclude]
     internal IReadOnlyList<StandingEffect>? Standing { get; init; }
 
+    /// <summary>The queue of a concurrency limit in which the run waits now; null if it waits in none.</summary>
+    [JsonInclude]
+    internal QueueView? Queue { get; init; }
+
     /// <summary>The ids of the budgets that hold the run now or, if it is the root of a tree, one of its child runs.</summary>
     public IReadOnlyList<string>? HeldBy { get; init; }
 

@@ -226,7 +226,9 @@ internal static class RunTimeline
                                 Kind: "suspended",
                                 To: null,
                                 Attempt: null,
-                                Reason: Contracts.V1.WaitReason.Lock or Contracts.V1.WaitReason.StartTime
+                                Reason: Contracts.V1.WaitReason.Lock
+                                    or Contracts.V1.WaitReason.StartTime
+                                    or Contracts.V1.WaitReason.ConcurrencyLimit
                             },
                         ]:
                     Close(entry, "done");

@@ -20,6 +20,10 @@ internal sealed class RunTreeReads(Reads reads)
     public Task<RerunLinks?> RerunsAsync(Guid runId, CancellationToken cancellationToken) =>
         RerunLinkReads.FindAsync(reads, runId, cancellationToken);
 
+    /// <inheritdoc cref="QueueReads.OfRunAsync"/>
+    public Task<QueueView?> QueueAsync(Guid runId, CancellationToken cancellationToken) =>
+        new QueueReads(reads).OfRunAsync(runId, cancellationToken);
+
     /// <param name="runId">The run.</param>
     /// <param name="moment">The moment to show, or null for now.</param>
     /// <param name="cancellationToken">Cancels the query.</param>

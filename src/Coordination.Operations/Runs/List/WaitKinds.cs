@@ -32,9 +32,9 @@ internal static class WaitKinds
     public static bool IsLock(string status, string? reason) =>
         status is StepStatusNames.Pending or StepStatusNames.CompensationWait && reason == WaitReason.Lock;
 
-    /// <summary>Whether a step is ready, and waits for locks or for its run's start time.</summary>
+    /// <summary>Whether a step is ready, and waits for locks, or for its run's start time or places.</summary>
     public static bool IsHeldBack(string status, string? reason) =>
-        IsLock(status, reason) || (status == StepStatusNames.Pending && reason == WaitReason.StartTime);
+        IsLock(status, reason) || (status == StepStatusNames.Pending && reason is WaitReason.StartTime or WaitReason.ConcurrencyLimit);
 
     /// <summary>Whether a step is under way, or would be if it were not held back.</summary>
     public static bool IsActive(string status, string? reason) => StepStatusNames.IsUnderWay(status) || IsHeldBack(status, reason);

@@ -11,8 +11,9 @@ import { View } from '../ui/View'
 import { Callers } from './Callers'
 import { type Edit, LimitDialog } from './LimitDialog'
 import { draftOf, isDefault } from './limits'
+import { Queues } from './Queues'
 
-const added: Edit = { verb: 'set', draft: { scope: 'agent', name: '', runs: '', usdPerDay: '' }, exists: false }
+const added: Edit = { verb: 'set', draft: { scope: 'agent', name: '', runs: '', atOnce: '', usdPerDay: '' }, exists: false }
 
 export const AdmissionPage = () => {
   // Refusals appear on the overview, so its topic announces them.
@@ -39,7 +40,7 @@ export const AdmissionPage = () => {
   return (
     <Page
       title="Admission limits"
-      note="A submission beyond a limit is refused. The defaults apply only to the HTTP API"
+      note="A run beyond a limit is refused or queued. The defaults apply only to the HTTP API"
       actions={
         <Button why={why} onClick={() => setEdit(added)} data-testid="limit-add">
           Add a limit…
@@ -47,7 +48,7 @@ export const AdmissionPage = () => {
       }
     >
       <View query={query} what="the admission limits">
-        {({ limits, callers }) => (
+        {({ limits, callers, queues }) => (
           <div className="stack" style={{ gap: 24 }}>
             <Table
               label="Admission limits"
@@ -59,6 +60,7 @@ export const AdmissionPage = () => {
               columns={[
                 { key: 'id', head: 'Limit', wide: true, cell: row => <Untrusted text={row.id} mono /> },
                 { key: 'runs', head: 'Unfinished runs', align: 'end', cell: row => (row.runs === null ? '–' : count(row.runs)) },
+                { key: 'atOnce', head: 'At once', align: 'end', cell: row => (row.atOnce === null ? '–' : count(row.atOnce)) },
                 {
                   key: 'usd',
                   head: 'Per day',
@@ -69,6 +71,7 @@ export const AdmissionPage = () => {
                 { key: 'actions', head: 'Actions', nowrap: true, cell: actions },
               ]}
             />
+            {queues.length > 0 && <Queues queues={queues} />}
             {callers.length > 0 && <Callers callers={callers} />}
           </div>
         )}

@@ -11,7 +11,7 @@ import { Dialog } from '../ui/Dialog'
 import { toast } from '../ui/toast'
 import { Untrusted } from '../ui/Untrusted'
 import { ErrorPanel } from '../ui/View'
-import { amountsOf, type Draft, faultOf } from './limits'
+import { amountsOf, canQueue, type Draft, faultOf, nameOf } from './limits'
 
 export interface Edit {
   verb: 'set' | 'remove'
@@ -26,7 +26,7 @@ export const LimitDialog = ({ edit, onClose }: { edit: Edit; onClose: () => void
   const isSet = edit.verb === 'set'
   const change = useMutation({
     mutationFn: () => {
-      const request = { scope: draft.scope, name: edit.exists ? draft.name : draft.name.trim(), reason: reason.trim() }
+      const request = { scope: draft.scope, name: edit.exists ? draft.name : nameOf(draft), reason: reason.trim() }
       return postJson<Partial<AdmissionLimitSet>>(
         `/admission/${edit.verb}`,
         isSet ? { ...request, ...amountsOf(draft) } : request,
@@ -40,7 +40,7 @@ export const LimitDialog = ({ edit, onClose }: { edit: Edit; onClose: () => void
     },
   })
   const fault = (isSet ? faultOf(draft) : null) ?? (reason.trim() === '' ? 'Enter a reason first.' : null)
-  const field = (member: 'name' | 'runs' | 'usdPerDay', label: string, placeholder: string) => (
+  const field = (member: 'name' | 'runs' | 'atOnce' | 'usdPerDay', label: string, placeholder: string) => (
     <label className={control.field}>
       <span>{label}</span>
       <input
@@ -88,12 +88,16 @@ export const LimitDialog = ({ edit, onClose }: { edit: Edit; onClose: () => void
               <option value="agent">Agent type</option>
               <option value="caller">Caller</option>
               <option value="team">Team</option>
+              <option value="key">Fairness key</option>
+              <option value="tenant">Tenant</option>
+              <option value="workflow">Workflow</option>
             </select>
           </label>
-          {field('name', 'Name', 'A final * covers each name with that prefix')}
+          {field('name', draft.scope === 'key' ? 'Name, as WORKFLOW/TENANT/KEY' : 'Name', 'A final * covers each name with that prefix')}
         </>
       )}
       {isSet && field('runs', 'Unfinished runs', 'No limit')}
+      {isSet && canQueue(draft.scope) && field('atOnce', 'Runs at once; further runs are queued', 'No limit')}
       {isSet && draft.scope === 'caller' && field('usdPerDay', 'US dollars per UTC day', 'No limit')}
       {isSet && <p>It applies to submissions of every kind, not only those of the HTTP API. Runs from before a new limit do not count.</p>}
       <Reason value={reason} set={setReason} />

@@ -41,7 +41,17 @@ export type StepStatus =
 export type WaitKind = 'worker' | 'person' | 'ballot' | 'retry' | 'undo' | 'earlier-steps' | SuspensionReason
 /** A suspended step keeps the status `dispatched` or `compensating`. A newer server may send other reasons. */
 export type SuspensionReason =
-  'backoff' | 'child-runs' | 'paused' | 'no-compatible-worker' | 'sleep' | 'budget' | 'backend' | 'lock' | 'message' | 'start-time'
+  | 'backoff'
+  | 'child-runs'
+  | 'paused'
+  | 'no-compatible-worker'
+  | 'sleep'
+  | 'budget'
+  | 'backend'
+  | 'lock'
+  | 'message'
+  | 'start-time'
+  | 'concurrency-limit'
 export type OperationKind =
   | 'run.cancel'
   | 'run.undo'

@@ -28,19 +28,21 @@ export interface AdmissionCaller {
 
 /** Sets or removes an admission limit. */
 export interface AdmissionLimitRequest {
-  /** `agent`, `caller` or `team`. */
+  /** `agent`, `caller`, `team`, `key`, `tenant` or `workflow`. */
   scope: string
-  /** The agent type, requester or team. A final `*` covers each name with that prefix separately. */
+  /** The name in that scope, for a key `WORKFLOW/TENANT/KEY`. A final `*` covers each name with that prefix separately. */
   name: string
   /** For `set`: the maximum of unfinished runs, 0 to 100,000. */
   runs?: number | null
+  /** For `set` of a key, a tenant or a workflow: the maximum of runs at once, 1 to 100,000. Further runs are queued. */
+  atOnce?: number | null
   /** For `set` of a caller: the maximum spending in one UTC day. */
   usdPerDay?: number | null
   /** For the audit log: up to 500 characters. */
   reason: string
 }
 
-/** A limit that was set. The warning says if its agent type or team is unknown. */
+/** A limit that was set. The warning says if its agent type or team is unknown, or if its queue can grow too long. */
 export interface AdmissionLimitSet {
   limit: AdmissionLimitView
   warning: string | null
@@ -50,11 +52,13 @@ export interface AdmissionLimitView {
   id: string
   runs: number | null
   usdPerDay: number | null
+  atOnce: number | null
 }
 
 export interface AdmissionList {
   limits: AdmissionRow[]
   callers: AdmissionCaller[]
+  queues: QueueView[]
 }
 
 export interface AdmissionRow {
@@ -62,6 +66,7 @@ export interface AdmissionRow {
   runs: number | null
   usdPerDay: number | null
   refusals: number
+  atOnce: number | null
 }
 
 export interface AgentCalls {
@@ -1392,6 +1397,15 @@ export interface QueueFlow {
   consumers: number
 }
 
+export interface QueueView {
+  name: string
+  limit: string | null
+  atOnce: number | null
+  running: number
+  waiting: number
+  holders: Guid[]
+}
+
 export interface QuorumComparison {
   ballots: number
   accuracy: ConfidenceInterval
@@ -1582,6 +1596,7 @@ export interface RunDetail {
   undo: RunCancel | null
   rerun: RerunLinks | null
   standing: StandingEffect[] | null
+  queue: QueueView | null
   /** The ids of the budgets that hold the run now or, if it is the root of a tree, one of its child runs. */
   heldBy: string[] | null
   /** A recent run of the same tenant and plan name that completed without marks, to compare this one with. */

@@ -40,6 +40,7 @@ import { opensOnTranscript } from './firstView'
 import { HeldBy } from './HeldBy'
 import { LiveTextTab } from './LiveTextTab'
 import { LockWaits } from './LockWaits'
+import { QueueWait } from './QueueWait'
 import { CompareWithGood, Marks } from './Marks'
 import { MessagesTab } from './MessagesTab'
 import { Left, Took } from './Moment'
@@ -180,6 +181,7 @@ const Head = ({ detail }: { detail: RunDetail }) => {
         <HeldBy key={budget} budget={budget} />
       ))}
       {detail.moment === null && detail.steps.some(step => step.waitKind === 'lock') && <LockWaits />}
+      {detail.queue && <QueueWait queue={detail.queue} />}
       {detail.parent && (
         <p className={css.parent}>
           <span className="muted">{detail.parent.call === null ? 'Submitted by' : 'Parent run'}: </span>

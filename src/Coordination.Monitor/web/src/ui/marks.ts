@@ -34,6 +34,7 @@ export const suspensionMarks: Record<SuspensionReason, Mark> = {
   lock: { tone: 'warn', icon: 'lock', word: 'Waiting for a lock' },
   message: { tone: 'idle', icon: 'clock', word: 'Waiting for a message' },
   'start-time': { tone: 'idle', icon: 'clock', word: 'Scheduled' },
+  'concurrency-limit': { tone: 'idle', icon: 'hourglass', word: 'Waiting for a place' },
 }
 export const suspendedMark: Mark = { tone: 'idle', icon: 'pause', word: 'Suspended' }
 /** A kind of wait that this page does not know is a suspension, too. */
