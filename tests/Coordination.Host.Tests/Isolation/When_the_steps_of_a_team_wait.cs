@@ -29,10 +29,18 @@ public sealed class When_the_steps_of_a_team_wait(Intruders intruders)
 
         var owner = new ClaimOwner("worker", TimeSpan.FromMinutes(5));
         var claims = new ClaimStore(team.GetRequiredService<IUnitOfWorkFactory>(), owner, TimeProvider.System);
-        var taken = await claims.TakeOverAsync(new Idle(), 8, Waiting.Free, Cancel);
+        var hasOtherLane = await claims.HasOtherLaneAsync(
+            new Idle(),
+            new HashSet<Lane> { new(2, "acme", "large"), new(2, "acme", "small") },
+            Cancel
+        );
+        List<StepClaim> taken = [];
+        for (var pick = 0; pick < 8; pick++)
+            taken.AddRange(await claims.TakeOverAsync(new Idle(), 1, Waiting.Free, Cancel));
         await intruders.Owner.ReadAsync("DELETE FROM coordination.step_claim WHERE step_id = 'in-turn'");
 
         taken.Select(claim => claim.Command.FairnessKey).ShouldBe(["large", "small", "large", "small", "large"]);
+        hasOtherLane.ShouldBeFalse();
 
         void Leave(IUnitOfWork work, string tenant, string key, string? priority)
         {
