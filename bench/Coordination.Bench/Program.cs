@@ -24,7 +24,7 @@ const string Usage = """
       messages    messages and sagas, compared with hand-written code
       effects     what the journal adds to an effect
       budgets     what a budget adds to a model call; no options
-      turns       how long a small tenant waits behind a large one; no options
+      turns       a quiet customer's latency beside another's backlog; no options
       streams     how long streamed text takes from the provider to a reader; no options
       telemetry   what telemetry costs; --libraries adds that of MassTransit and Npgsql
       ballots     ballots of five voters, compared with one durable hop
