@@ -17,10 +17,27 @@ CREATE TABLE coordination.budget (
     revision bigint NOT NULL,
     changed_at timestamp with time zone NOT NULL,
     changed_by text NOT NULL,
+    tenant text,
+    fairness_key text,
+    rule text,
     CONSTRAINT budget_pkey PRIMARY KEY (id)
 );
 CREATE INDEX ix_budget_changed_at ON coordination.budget USING btree (changed_at);
+CREATE INDEX ix_budget_of_agents ON coordination.budget USING btree (id) WHERE period IS NOT NULL AND tenant IS NULL;
 CREATE INDEX ix_budget_period ON coordination.budget USING btree (id) WHERE period IS NOT NULL;
+
+CREATE TABLE coordination.budget_rule (
+    id text NOT NULL,
+    prefix text,
+    period text NOT NULL,
+    mode text NOT NULL,
+    is_strict boolean NOT NULL,
+    limit_usd bigint,
+    limit_tokens bigint,
+    changed_at timestamp with time zone NOT NULL,
+    changed_by text NOT NULL,
+    CONSTRAINT budget_rule_pkey PRIMARY KEY (id)
+);
 
 CREATE TABLE coordination.budget_wait (
     run_id uuid NOT NULL,
@@ -157,7 +174,7 @@ AS $function$SELECT coordination.require_right('SELECT', 'budget', 'step_claim')
     SELECT covered.name, NULL FROM coordination.budget b LEFT JOIN coordination.team t ON b.id = 'team:' || t.name || '/' || b.period
     CROSS JOIN LATERAL unnest(CASE WHEN b.id LIKE 'agent:%' THEN ARRAY[split_part(substr(b.id, 7), '/', 1)]
                                    ELSE string_to_array(t.agents || ',' || t.voters, ',') END) AS covered(name)
-    WHERE b.period IS NOT NULL AND b.mode <> 'warn' AND covered.name <> '' AND (NOT left(CAST(SESSION_USER AS text), 5) = 'team-' OR EXISTS (SELECT FROM coordination.team own
+    WHERE b.period IS NOT NULL AND b.tenant IS NULL AND b.mode <> 'warn' AND covered.name <> '' AND (NOT left(CAST(SESSION_USER AS text), 5) = 'team-' OR EXISTS (SELECT FROM coordination.team own
         WHERE own.name = substr(SESSION_USER, 6) AND covered.name = ANY (string_to_array(own.agents || ',' || own.voters, ','))))
 $function$;
 

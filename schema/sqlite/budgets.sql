@@ -16,10 +16,26 @@ CREATE TABLE budget (
     unknown_calls INTEGER NOT NULL,
     revision INTEGER NOT NULL,
     changed_at INTEGER NOT NULL,
-    changed_by TEXT NOT NULL
+    changed_by TEXT NOT NULL,
+    tenant TEXT,
+    fairness_key TEXT,
+    rule TEXT
 );
 CREATE INDEX ix_budget_changed_at ON budget (changed_at);
+CREATE INDEX ix_budget_of_agents ON budget (id) WHERE period IS NOT NULL AND tenant IS NULL;
 CREATE INDEX ix_budget_period ON budget (id) WHERE period IS NOT NULL;
+
+CREATE TABLE budget_rule (
+    id TEXT PRIMARY KEY,
+    prefix TEXT,
+    period TEXT NOT NULL,
+    mode TEXT NOT NULL,
+    is_strict INTEGER NOT NULL,
+    limit_usd INTEGER,
+    limit_tokens INTEGER,
+    changed_at INTEGER NOT NULL,
+    changed_by TEXT NOT NULL
+);
 
 CREATE TABLE budget_wait (
     run_id TEXT NOT NULL,

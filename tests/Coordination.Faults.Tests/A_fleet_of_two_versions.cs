@@ -1,5 +1,6 @@
 using System.Globalization;
 using Coordination.Faults.Ballots;
+using Coordination.Faults.Budgets;
 using Coordination.Faults.Matrix;
 using Coordination.Faults.Versions;
 
@@ -68,6 +69,15 @@ public sealed class A_fleet_of_two_versions(A_fleet_of_two_versions.Released rel
         var spend = await EarlierSpender.RunAsync(await released.ProgramAsync(release), calls: 4, TestContext.Current.CancellationToken);
 
         spend.ShouldBe([("errands", 4L, 44L, 4L)]);
+    }
+
+    [Fact]
+    [Trait("req", "BKP-11")]
+    public async Task Keeps_the_bill_of_each_key_within_its_limit_with_workers_of_the_previous_release()
+    {
+        var settings = BudgetSettings.Short with { Seed = Seed, WorkerProgram = await released.ProgramAsync("0.6.117") };
+
+        (await new CustomerSuite(settings).RunAsync(TestContext.Current.CancellationToken)).ShouldBeEmpty();
     }
 
     [Theory]

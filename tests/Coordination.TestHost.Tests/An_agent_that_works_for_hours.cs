@@ -94,6 +94,18 @@ public sealed class An_agent_that_works_for_hours
         (applied.Count * Call).TotalHours.ShouldBe(24, tolerance: 0.25);
     }
 
+    [Fact, Trait("req", "BKP-11")]
+    public async Task Under_the_budget_of_its_customer_asks_too()
+    {
+        await using var test = await StartAsync(calls: 400);
+        var budgets = test.Services.GetRequiredService<BudgetClient>();
+        await budgets.SetAsync(BudgetScope.Key("*"), BudgetPeriod.Month, "ana", usd: 50, cancellationToken: Token);
+
+        await QuestionAsync(test, await test.SubmitAsync("code"));
+
+        (applied.Count * Call).TotalHours.ShouldBe(24, tolerance: 0.25);
+    }
+
     [Fact]
     public async Task Under_a_budget_goes_on_until_its_deadline()
     {

@@ -13,8 +13,8 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
     private readonly BudgetTable table = new(units.Dialect);
 
     /// <summary>
-    /// Creates or replaces the budget of an agent type or a team for one kind of period. What the current period has cost so far counts. Workers apply it within
-    /// two seconds.
+    /// Creates or replaces a budget for one kind of period. For an agent type or a team, what the current period has cost so far counts, and workers apply it
+    /// within two seconds. For keys and tenants the call takes two seconds, and a new budget covers the runs that hosts accept afterwards.
     /// </summary>
     /// <param name="scope">Whose calls it covers.</param>
     /// <param name="period">How often it starts again.</param>
@@ -24,7 +24,8 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
     /// <param name="mode">What happens at the limit.</param>
     /// <param name="strict">Charges the most that a call can cost instead of an estimate.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
-    /// <exception cref="ArgumentException">An argument is out of range, or the agent type or team is unknown.</exception>
+    /// <exception cref="ArgumentException">An argument is out of range, a name is invalid, or the agent type or team is unknown.</exception>
+    /// <exception cref="InvalidOperationException">A host of an earlier release is running, which would ignore the budget of a key or tenant.</exception>
     public async Task<BudgetInfo> SetAsync(
         BudgetScope scope,
         BudgetPeriod period,
@@ -37,10 +38,33 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
     )
     {
         await CallerContext.Leave();
+        if (await EarlierHostFaultAsync(scope, cancellationToken) is { } fault)
+        {
+            throw new InvalidOperationException(fault);
+        }
+
         await using var work = units.Create(alone: true);
         var (_, budget) = await SetAsync(work, scope, period, by, usd, tokens, mode, strict, cancellationToken);
         await work.CommitAsync(cancellationToken);
-        return (await FindAsync(budget.Id, cancellationToken))!;
+        return await WhenAppliedAsync(budget.Id, cancellationToken);
+    }
+
+    /// <summary>Returns why no budget of this scope may be set now, or null.</summary>
+    internal async Task<string?> EarlierHostFaultAsync(BudgetScope scope, CancellationToken cancellationToken) =>
+        scope is { IsOfCustomers: true } && await HostHeartbeats.FindBeforeAsync(units, new(0, 7), cancellationToken) is { } host
+            ? $"Host '{host}' is of a release before 0.7, and would accept runs without this budget. Upgrade it, or stop it and wait a minute."
+            : null;
+
+    /// <summary>Returns a budget that was just set, as soon as every host gives it to new runs.</summary>
+    internal async Task<BudgetInfo> WhenAppliedAsync(string id, CancellationToken cancellationToken)
+    {
+        var budget = (await FindAsync(id, cancellationToken))!;
+        if (Customer.IsBudget(id))
+        {
+            await Task.Delay(CustomerBudgetStore.Fresh, TimeProvider.System, cancellationToken);
+        }
+
+        return budget;
     }
 
     /// <summary>Sets a budget in the caller's transaction. Returns the replaced budget, if there was one, and the new one.</summary>
@@ -70,6 +94,12 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
             Period = period,
             ChangedBy = BudgetArguments.Person(by),
         };
+        if (scope.IsOfCustomers)
+        {
+            var limits = fresh with { IsStrict = strict, LimitUsd = limit.Usd, LimitTokens = limit.Tokens };
+            return (await CustomerBudgetStore.SetAsync(work, limits, scope, cancellationToken), limits);
+        }
+
         var types = await AgentTypesAsync(scope, cancellationToken);
         await table.LockLedgerAsync(work, cancellationToken);
         var (now, found) = await BudgetTable.LockAsync(work, [fresh.Id], cancellationToken);
@@ -123,10 +153,12 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
     )
     {
         var more = BudgetArguments.Amounts(usd, tokens);
-        var budget = (await BudgetTable.LockAsync(work, [id], cancellationToken)).Budgets is [var found]
+        var budget = (await BudgetTable.LockAsync(work, [Customer.ResolveId(id)], cancellationToken)).Budgets is [var found]
             ? found
             : throw new ArgumentException(
-                $"There is no budget '{Text.Bounded(id ?? "", 100)}'. `coordination budgets list` shows the ids.",
+                await work.QueryAsync(CustomerBudgetStore.Rules($"id = {id}"), _ => 1, cancellationToken) is [_]
+                    ? RuleIsNotRaised(id)
+                    : $"There is no budget '{Text.Bounded(id ?? "", 100)}'. `coordination budgets list` shows the ids.",
                 nameof(id)
             );
         var raised = budget.RaiseFault(more.Usd, more.Tokens) is { } fault
@@ -134,10 +166,22 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
             : budget.Raised(more.Usd, more.Tokens);
         BudgetArguments.Amounts(Money.Usd(raised.LimitUsd), raised.LimitTokens);
         work.Execute(table.Write(raised with { ChangedBy = BudgetArguments.Person(by) }));
+        if (Customer.IsBudget(budget.Id))
+        {
+            work.Execute(CustomerBudgetStore.Detach(budget.Id));
+        }
+
         return (budget, raised);
     }
 
-    /// <summary>Removes a budget, so that its held steps resume without it. Returns false if there is none.</summary>
+    internal static string RuleIsNotRaised(string id) =>
+        $"{id} is a rule for many customers. Set it again to change all their limits, or raise the budget of one of them.";
+
+    /// <summary>
+    /// Removes a budget or a rule, so that its held steps resume without it. A key or tenant that another rule covers gets that rule's limits, and
+    /// keeps what it has spent. Returns false if there is none.
+    /// </summary>
+    /// <exception cref="ArgumentException">The budget only follows a rule, which would create it again.</exception>
     public async Task<bool> RemoveAsync(string id, CancellationToken cancellationToken = default)
     {
         await CallerContext.Leave();
@@ -149,33 +193,44 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
 
     /// <summary>Removes a budget in the caller's transaction, and returns it; null if there is none.</summary>
     internal static async Task<BudgetRow?> RemoveAsync(IUnitOfWork work, string id, CancellationToken cancellationToken) =>
-        await work.QueryAsync(
+        id is not null && Customer.IsBudget(id) ? await CustomerBudgetStore.RemoveAsync(work, Customer.ResolveId(id), cancellationToken)
+        : await work.QueryAsync(
             $"DELETE FROM coordination.budget WHERE id = {id} RETURNING {Sql.Raw(BudgetTable.Columns)}",
             BudgetTable.Read,
             cancellationToken
         )
             is [var removed]
             ? removed
-            : null;
+        : null;
 
-    /// <summary>Returns a budget, or null if there is none.</summary>
+    /// <summary>Returns a budget or a rule, or null if there is none.</summary>
     public async Task<BudgetInfo?> FindAsync(string id, CancellationToken cancellationToken = default)
     {
         await CallerContext.Leave();
-        return await ReadAsync($"id = {id}", cancellationToken) is [var budget] ? budget : null;
+        return await ReadAsync($"id = {Customer.ResolveId(id)}", cancellationToken) is [var budget] ? budget
+            : id is not null && Customer.IsBudget(id) && await RulesAsync($"id = {id}", cancellationToken) is [var rule] ? rule
+            : null;
     }
 
-    /// <summary>Lists up to 1,000 budgets: those that hold steps, then the periodic ones, then those of runs and conversations that were used within a day.</summary>
-    public Task<IReadOnlyList<BudgetInfo>> ListAsync(CancellationToken cancellationToken = default) =>
-        CallerContext.Leave(() =>
-            ReadAsync(
-                $"""
-                id IN (SELECT budget_id FROM coordination.budget_wait UNION SELECT id FROM coordination.budget WHERE period IS NOT NULL
-                  UNION SELECT id FROM coordination.budget WHERE changed_at > (SELECT {TimeSpan.FromDays(-1):fromNow}))
-                """,
-                cancellationToken
-            )
+    /// <summary>
+    /// Lists the rules and up to 1,000 budgets: those that hold steps, then those of agent types and teams, then the most recently used of customers, and of
+    /// runs and conversations that were used within a day.
+    /// </summary>
+    public async Task<IReadOnlyList<BudgetInfo>> ListAsync(CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        var budgets = await ReadAsync(
+            $"""
+            id IN (SELECT budget_id FROM coordination.budget_wait
+              UNION SELECT id FROM coordination.budget WHERE period IS NOT NULL AND tenant IS NULL
+              UNION SELECT id FROM (
+                SELECT id FROM coordination.budget WHERE tenant IS NOT NULL ORDER BY changed_at DESC LIMIT {MaxListed:literal}) AS customers
+              UNION SELECT id FROM coordination.budget WHERE changed_at > (SELECT {TimeSpan.FromDays(-1):fromNow}))
+            """,
+            cancellationToken
         );
+        return [.. await RulesAsync($"TRUE", cancellationToken), .. budgets];
+    }
 
     /// <summary>Lists the runs to cancel in order to give up the work that a budget holds: the held runs, and the unfinished roots of their trees.</summary>
     public Task<IReadOnlyList<Guid>> HeldRunsAsync(string id, CancellationToken cancellationToken = default) =>
@@ -183,9 +238,9 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
             units.QueryAsync(
                 $"""
                 SELECT run_id FROM coordination.run WHERE ended_at IS NULL AND run_id IN (
-                  SELECT run_id FROM coordination.budget_wait WHERE budget_id = {id}
+                  SELECT run_id FROM coordination.budget_wait WHERE budget_id = {Customer.ResolveId(id)}
                   UNION SELECT c.root_run_id FROM coordination.budget_wait w JOIN coordination.run_child c ON c.run_id = w.run_id
-                    WHERE w.budget_id = {id})
+                    WHERE w.budget_id = {Customer.ResolveId(id)})
                 ORDER BY accepted_at
                 """,
                 row => row.Id("run_id"),
@@ -196,13 +251,27 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
     private Task<IReadOnlyList<BudgetInfo>> ReadAsync(Sql condition, CancellationToken cancellationToken) =>
         units.QueryAsync(
             $"""
-            SELECT {Sql.Raw(BudgetTable.Columns)}, {Sql.Now} AS now,
+            SELECT {Sql.Raw(BudgetTable.Columns)}, tenant, fairness_key, nullif(rule, id) AS rule, {Sql.Now} AS now,
               (SELECT count(*) FROM coordination.budget_wait w WHERE w.budget_id = b.id AND b.mode = 'hold') AS held
-            FROM coordination.budget b WHERE {condition} ORDER BY held DESC, period IS NULL, changed_at DESC LIMIT {MaxListed:literal}
+            FROM coordination.budget b WHERE {condition}
+            ORDER BY held DESC, period IS NULL OR tenant IS NOT NULL, changed_at DESC LIMIT {MaxListed:literal}
             """,
-            row => Info(BudgetTable.Read(row).At(row.Time("now")), (int)row.Long("held")),
+            row =>
+                Info(BudgetTable.Read(row).At(row.Time("now")), (int)row.Long("held")) with
+                {
+                    Covers = CustomerBudgetStore.ReadName(row.Text("id"), row),
+                    Rule = row.TextOrNull("rule"),
+                },
             cancellationToken
         );
+
+    /// <summary>Reads rules with a prefix. The rule of a single customer is shown as that customer's budget.</summary>
+    private async Task<IReadOnlyList<BudgetInfo>> RulesAsync(Sql condition, CancellationToken cancellationToken)
+    {
+        var query = CustomerBudgetStore.Rules($"prefix IS NOT NULL AND {condition}");
+        var rules = await units.QueryAsync(query, CustomerBudgetStore.ReadRule, cancellationToken);
+        return [.. rules.Select(rule => Info(rule.Limits, held: 0) with { IsRule = true, Covers = $"{rule.Prefix!.Split(':', 2)[1]}*" })];
+    }
 
     private static BudgetInfo Info(BudgetRow budget, int held) =>
         new()

@@ -46,7 +46,7 @@ internal abstract class BudgetStore(IUnitOfWorkFactory units)
     public Task<IReadOnlyList<(string Model, string Price)>> PricesAsync(CancellationToken cancellationToken) =>
         units.QueryAsync(Prices, row => (row.Text("model"), row.Text("price")), cancellationToken);
 
-    /// <summary>Returns the agent types that an enforcing periodic budget covers, and a text that changes with the price list.</summary>
+    /// <summary>Returns the agent types that an enforcing budget of their own or of their team covers, and a text that changes with the price list.</summary>
     public async Task<(HashSet<string> AgentTypes, string Prices)> CoverageAsync(CancellationToken cancellationToken)
     {
         var rows = await units.QueryAsync(

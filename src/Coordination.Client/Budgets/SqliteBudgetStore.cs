@@ -12,7 +12,7 @@ internal sealed class SqliteBudgetStore(IUnitOfWorkFactory units) : BudgetStore(
     protected override Sql Coverage =>
         $"""
             SELECT NULL AS agent_type, count(*) || ' ' || coalesce(max(changed_at), 0) AS prices FROM model_price
-            UNION ALL SELECT substr(id, 7, instr(id, '/') - 7), NULL FROM budget WHERE period IS NOT NULL AND mode <> 'warn'
+            UNION ALL SELECT substr(id, 7, instr(id, '/') - 7), NULL FROM budget WHERE period IS NOT NULL AND tenant IS NULL AND mode <> 'warn'
             """;
 
     public static string CostOfRun(string runId) =>

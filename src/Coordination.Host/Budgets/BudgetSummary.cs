@@ -6,6 +6,11 @@ namespace Coordination.Host.Budgets;
 internal sealed record BudgetSummary
 {
     public required string Id { get; init; }
+
+    /// <inheritdoc cref="BudgetInfo.Covers"/>
+    public string? Covers { get; init; }
+    public required bool IsRule { get; init; }
+    public string? Rule { get; init; }
     public required string Mode { get; init; }
     public required bool Strict { get; init; }
     public decimal? LimitUsd { get; init; }
@@ -25,6 +30,9 @@ internal sealed record BudgetSummary
         new()
         {
             Id = budget.Id,
+            Covers = budget.Covers,
+            IsRule = budget.IsRule,
+            Rule = budget.Rule,
             Mode = EnumNames.Of(budget.Mode),
             Strict = budget.Strict,
             LimitUsd = budget.LimitUsd,

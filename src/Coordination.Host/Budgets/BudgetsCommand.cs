@@ -15,13 +15,16 @@ internal static class BudgetsCommand
     {
         Agent,
         Team,
+        Key,
+        Tenant,
     }
 
     public static Command Build(Terminal terminal) =>
-        new("budgets", "Set, list, raise and remove budgets, and cancel the runs that they hold.")
+        new("budgets", "Set, list, show, raise and remove budgets, and cancel the runs that they hold.")
         {
             Set(terminal),
             List(terminal),
+            Show(terminal),
             Raise(terminal),
             Cancel(terminal),
             Remove(terminal),
@@ -29,8 +32,11 @@ internal static class BudgetsCommand
 
     private static Command Set(Terminal terminal)
     {
-        var scope = new Argument<string>("SCOPE") { Description = "agent or team." };
-        var name = new Argument<string>("NAME") { Description = "The name of the agent type or team." };
+        var scope = new Argument<string>("SCOPE") { Description = "agent, team, key or tenant." };
+        var name = new Argument<string>("NAME")
+        {
+            Description = "The name of the agent type, team or tenant, or TENANT/KEY for a fairness key.",
+        };
         var limits = new Limits("The limit in US dollars.", "The limit in input and output tokens.");
         var per = new Option<string>("--per")
         {
@@ -45,7 +51,8 @@ internal static class BudgetsCommand
             DefaultValueFactory = _ => "hold",
         };
         var strict = new Option<bool>("--strict") { Description = "Charge the most that a call can cost instead of an estimate." };
-        var command = new Command("set", "Create or replace the budget of an agent type or team for one kind of period.")
+        var note = Note();
+        var command = new Command("set", "Create or replace the budget of an agent type, team, key or tenant for one kind of period.")
         {
             scope,
             name,
@@ -54,14 +61,18 @@ internal static class BudgetsCommand
             per,
             mode,
             strict,
+            note,
         }
             .WithNotes(
                 "Give --usd, --tokens or both. A limit that you omit is removed.",
-                "Write decimals with a point, and no thousands separators."
+                "Write decimals with a point, and no thousands separators.",
+                @"For keys and tenants, a final * makes a rule: each name with that prefix gets a budget of its own. Write a key's final star as \*."
             )
             .WithExamples(
                 "coordination budgets set agent triage --usd 20 --per hour",
-                "coordination budgets set team payments --usd 200 --tokens 50000000 --per day --mode warn"
+                "coordination budgets set team payments --usd 200 --tokens 50000000 --per day --mode warn",
+                "coordination budgets set key \"*\" --usd 50 --per month",
+                "coordination budgets set key default/acme --usd 500 --per month"
             );
         Invocation.Attach(
             command,
@@ -69,10 +80,8 @@ internal static class BudgetsCommand
             async (invocation, cancellationToken) =>
             {
                 var (arguments, output) = (invocation.Arguments, invocation.Output);
-                var covered =
-                    Choice<Scope>("The scope", arguments.GetValue(scope)!) == Scope.Agent
-                        ? BudgetScope.Agent(arguments.GetValue(name)!)
-                        : BudgetScope.Team(arguments.GetValue(name)!);
+                var kind = EnumNames.Of(Choice<Scope>("The scope", arguments.GetValue(scope)!));
+                var covered = BudgetService.ScopeOf(kind, arguments.GetValue(name)!)!;
                 var (usd, tokens) = limits.Read(arguments);
                 var (period, policy) = (
                     Choice<BudgetPeriod>("--per", arguments.GetValue(per)!),
@@ -88,12 +97,15 @@ internal static class BudgetsCommand
                         tokens,
                         policy,
                         arguments.GetValue(strict),
+                        arguments.GetValue(note),
                         cancellationToken
                     ),
-                    ExitCode.NotFound
+                    covered.IsOfCustomers ? ExitCode.Usage : ExitCode.NotFound
                 );
                 var budget = BudgetSummary.Of(stored);
                 output.Show(budget, _ => output.Line(Describe(budget)));
+                if (covered.IsOfCustomers)
+                    output.Note("A new budget counts from zero, and covers only the runs that are accepted from now on.");
                 if (usd is not null && (await admin.Prices.ListAsync(cancellationToken)).Count == 0)
                     output.Note("The price list is empty. Unless agents set prices in code, run `coordination prices import FILE`.");
                 return ExitCode.Ok;
@@ -105,7 +117,9 @@ internal static class BudgetsCommand
     private static Command List(Terminal terminal)
     {
         var command = new Command("list", "List budgets with their use, and open alerts with the commands that resolve them.")
-            .WithNotes("It shows up to 1,000 budgets: those that hold steps, periodic ones, and those of runs used within a day.")
+            .WithNotes(
+                "It shows the rules and up to 1,000 budgets: those that hold steps, periodic ones, and those of runs used within a day."
+            )
             .WithExamples("coordination budgets list", "coordination budgets list --json");
         Invocation.Attach(
             command,
@@ -134,18 +148,25 @@ internal static class BudgetsCommand
 
     private static void Print(List<BudgetSummary> budgets, List<SpendAlertRow> alerts, Output output)
     {
-        var table = Output.Table("budget", "limit", "spent", "tokens", "mode", "held steps", "resets");
+        string[] columns = ["budget", "limit", "spent", "tokens", "mode", "held steps", "resets", "covers"];
+        var shown = budgets.Exists(budget => budget.Covers is not null) ? columns.Length : columns.Length - 1;
+        var table = Output.Table(columns[..shown]);
         foreach (var budget in budgets)
         {
-            table.AddTextRow(
-                budget.Id,
-                budget.Limit(),
-                budget.Spent(),
-                $"{budget.SpentTokens}",
-                budget.Policy(),
-                $"{budget.HeldSteps}",
-                Output.When(budget.PeriodEndsAt)
-            );
+            string?[] cells = budget.IsRule
+                ? [budget.Id, budget.Limit(), "", "", budget.Policy(), "", "", $"each of {budget.Covers}"]
+                :
+                [
+                    budget.Id,
+                    budget.Limit(),
+                    budget.Spent(),
+                    $"{budget.SpentTokens}",
+                    budget.Policy(),
+                    $"{budget.HeldSteps}",
+                    Output.When(budget.PeriodEndsAt),
+                    budget.Covers,
+                ];
+            table.AddTextRow([.. cells[..shown].Select(cell => Harmless.OneLine(cell ?? ""))]);
         }
         output.Table(table, budgets.Count, int.MaxValue, "budget");
         foreach (var alert in alerts)
@@ -154,6 +175,27 @@ internal static class BudgetsCommand
             foreach (var next in alert.Next)
                 output.Line($"  {next}");
         }
+    }
+
+    private static Command Show(Terminal terminal)
+    {
+        var id = Id();
+        var command = new Command("show", "Show one budget with its use, or one rule.") { id }.WithExamples(
+            "coordination budgets show key:default/acme/month"
+        );
+        Invocation.Attach(
+            command,
+            terminal,
+            async (invocation, cancellationToken) =>
+            {
+                await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
+                var budget = await FindAsync(admin, invocation.Arguments.GetValue(id)!, cancellationToken);
+                var held = budget.HeldSteps == 0 ? "" : $" It holds {budget.HeldSteps} step(s).";
+                invocation.Output.Show(budget, _ => invocation.Output.Line(Describe(budget) + held));
+                return ExitCode.Ok;
+            }
+        );
+        return command;
     }
 
     private static Command Raise(Terminal terminal)
@@ -277,9 +319,9 @@ internal static class BudgetsCommand
     {
         var id = Id();
         var note = Note();
-        var command = new Command("remove", "Remove a budget. Its held steps resume without a limit.") { id, note }.WithExamples(
-            "coordination budgets remove agent:triage/hour"
-        );
+        var command = new Command("remove", "Remove a budget or a rule. Its held steps resume without its limit.") { id, note }
+            .WithNotes("A key or tenant that another rule covers gets that rule's limit, and keeps what it has spent.")
+            .WithExamples("coordination budgets remove agent:triage/hour", "coordination budgets remove \"key:*/month\"");
         Invocation.Attach(
             command,
             terminal,
@@ -287,11 +329,14 @@ internal static class BudgetsCommand
             {
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var budget = await FindAsync(admin, invocation.Arguments.GetValue(id)!, cancellationToken);
-                await admin.BudgetService.RemoveAsync(AdminClient.User, budget.Id, invocation.Arguments.GetValue(note), cancellationToken);
-                invocation.Output.Show(
-                    new { budget.Id, removed = true },
-                    _ => invocation.Output.Line($"Removed budget {budget.Id}.{Resumed(budget)}")
+                await ChangeAsync(
+                    admin.BudgetService.RemoveAsync(AdminClient.User, budget.Id, invocation.Arguments.GetValue(note), cancellationToken),
+                    ExitCode.Usage
                 );
+                var outcome = await admin.Budgets.FindAsync(budget.Id, cancellationToken) is { Rule: { } rule }
+                    ? $"Budget {budget.Id} now follows the rule {rule}."
+                    : $"Removed {(budget.IsRule ? "rule" : "budget")} {budget.Id}.";
+                invocation.Output.Show(new { budget.Id, removed = true }, _ => invocation.Output.Line(outcome + Resumed(budget)));
                 return ExitCode.Ok;
             }
         );
@@ -299,13 +344,16 @@ internal static class BudgetsCommand
     }
 
     private static Argument<string> Id() =>
-        new("ID") { Description = "The budget's id, from `budgets list`. The id after run: may be shortened." };
+        new("ID") { Description = "The budget's id, from `budgets list`, or key:TENANT/KEY/PERIOD. The id after run: may be shortened." };
 
     private static Option<string?> Note() => new("--note") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
 
     private static string Describe(BudgetSummary budget) =>
-        $"Budget {budget.Id} is {budget.Limit()} ({budget.Policy()}). Spent so far: {budget.Spent()}, {budget.SpentTokens:N0} tokens. "
-        + $"It resets at {Output.When(budget.PeriodEndsAt)}.";
+        budget.IsRule
+            ? $"Rule {budget.Id} gives each of {budget.Covers} a budget of {budget.Limit()} ({budget.Policy()})."
+            : $"Budget {budget.Id}{(budget.Covers is null ? "" : $" of {budget.Covers}")} is {budget.Limit()} ({budget.Policy()})"
+                + $"{(budget.Rule is null ? "" : $", by the rule {budget.Rule}")}. Spent so far: {budget.Spent()}, {budget.SpentTokens:N0} tokens."
+                + (budget.PeriodEndsAt is null ? "" : $" It resets at {Output.When(budget.PeriodEndsAt)}.");
 
     private static string Resumed(BudgetSummary budget) => budget.HeldSteps == 0 ? "" : $" {budget.HeldSteps} held step(s) will try again.";
 

@@ -19,6 +19,7 @@ internal static class EmbeddedCommands
         "ballots show",
         "ballots verify",
         "budgets list",
+        "budgets show",
         "contracts export",
         "contracts list",
         "contracts show",

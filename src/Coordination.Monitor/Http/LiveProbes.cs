@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Globalization;
 using Coordination.Persistence;
+using Coordination.Sagas.Runs;
 
 namespace Coordination.Monitor;
 
@@ -65,8 +66,8 @@ internal sealed class LiveProbes(Reads reads)
                 """,
             "spend" => $"""
                 SELECT (SELECT max(changed_at) FROM coordination.run_cost), (SELECT max(changed_at) FROM coordination.budget),
-                  (SELECT count(*) FROM coordination.budget WHERE period IS NOT NULL), (SELECT count(*) FROM coordination.budget_wait),
-                  (SELECT max(raised_at) FROM coordination.spend_alert)
+                  (SELECT count(*) FROM coordination.budget WHERE period IS NOT NULL AND tenant IS NULL),
+                  (SELECT count(*) FROM coordination.budget_wait), (SELECT max(raised_at) FROM coordination.spend_alert), {CustomerBudgets.Version}
                 """,
             // Workers write twice a second, and breakers, pauses and rates also expire without a write.
             "backends" => $"SELECT {Sql.Now}",

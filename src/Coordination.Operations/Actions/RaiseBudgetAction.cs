@@ -15,9 +15,11 @@ internal sealed class RaiseBudgetAction(BudgetClient budgets) : OperatorAction
         CancellationToken cancellationToken
     )
     {
-        var (id, given) = (target.Budget!, request.Parameters);
+        var (id, given) = (Customer.ResolveId(target.Budget!), request.Parameters);
         if (await budgets.FindAsync(id, cancellationToken) is not { } found)
             return new TargetPreview($"budget {id}", null, "") { Refusal = $"There is no budget {id}." };
+        if (found.IsRule)
+            return new TargetPreview($"budget {id}", "/spend", "") { Refusal = BudgetClient.RuleIsNotRaised(id) };
         var (view, more) = (BudgetView.Of(found), BudgetArguments.Amounts(given.Usd, given.Tokens));
         var before = new BudgetRow
         {

@@ -6,6 +6,17 @@ namespace Coordination.Operations;
 /// <summary>Changes budgets and prices for an operator. A method throws <see cref="ArgumentException"/> if it refuses.</summary>
 internal sealed class BudgetService(BudgetClient budgets, AuditTrail audit)
 {
+    /// <summary>Returns null unless the kind is <c>agent</c>, <c>team</c>, <c>key</c> or <c>tenant</c>.</summary>
+    public static BudgetScope? ScopeOf(string kind, string name) =>
+        kind switch
+        {
+            "agent" => BudgetScope.Agent(name),
+            "team" => BudgetScope.Team(name),
+            Customer.KeyScope => BudgetScope.Key(name),
+            Customer.TenantScope => BudgetScope.Tenant(name),
+            _ => null,
+        };
+
     public static string DescribeLimit(decimal? usd, long? tokens)
     {
         string?[] parts =
@@ -34,15 +45,19 @@ internal sealed class BudgetService(BudgetClient budgets, AuditTrail audit)
         long? tokens,
         BudgetMode mode,
         bool strict,
+        string? reason,
         CancellationToken cancellationToken
     )
     {
         var id = scope.IdFor(period);
-        var entry = new AuditEntry(viewer, AuditKind.BudgetSet, Text.Bounded(id, 200), null, "done");
+        var fault = await budgets.EarlierHostFaultAsync(scope, cancellationToken);
+        var entry = new AuditEntry(viewer, AuditKind.BudgetSet, Text.Bounded(id, 200), null, "done", reason);
         await audit.ChangeAsync(
             entry,
             async work =>
             {
+                if (fault is not null)
+                    throw Refusal.Conflict(fault);
                 var (before, after) = await budgets.SetAsync(
                     work,
                     scope,
@@ -58,7 +73,7 @@ internal sealed class BudgetService(BudgetClient budgets, AuditTrail audit)
             },
             cancellationToken
         );
-        return (await budgets.FindAsync(id, cancellationToken))!;
+        return await budgets.WhenAppliedAsync(id, cancellationToken);
     }
 
     /// <returns>The budget, and the limits before and after this change, which a concurrent change does not affect.</returns>
@@ -89,9 +104,10 @@ internal sealed class BudgetService(BudgetClient budgets, AuditTrail audit)
         return ((await budgets.FindAsync(id, cancellationToken))!, entry.Detail!);
     }
 
-    public Task RemoveAsync(Viewer viewer, string id, string? reason, CancellationToken cancellationToken)
+    /// <returns>False if there is no such budget.</returns>
+    public Task<bool> RemoveAsync(Viewer viewer, string id, string? reason, CancellationToken cancellationToken)
     {
-        var entry = new AuditEntry(viewer, AuditKind.BudgetRemove, id, null, "done", reason);
+        var entry = new AuditEntry(viewer, AuditKind.BudgetRemove, Text.Bounded(Customer.ResolveId(id), 200), null, "done", reason);
         return audit.ChangeAsync(
             entry,
             async work =>

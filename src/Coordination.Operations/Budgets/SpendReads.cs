@@ -43,15 +43,17 @@ internal sealed class SpendReads(Reads reads, TimeProvider time)
         );
     }
 
-    /// <summary>Lists the newest open alerts. Holds and warnings are limited separately, so that neither crowds out the other.</summary>
+    /// <summary>Lists the newest open alerts. Holds and warnings, and those about keys, are limited separately, so that none crowds out another.</summary>
     public Task<IReadOnlyList<SpendAlert>> AlertsAsync(CancellationToken cancellationToken) =>
         reads.QueryAsync(
             $"""
-            SELECT a.id, a.kind, a.message, a.raised_at, a.run_id, a.agent_type, t.owner, a.budget_id,
+            SELECT a.id, a.kind, a.message, a.raised_at, a.run_id, a.agent_type, t.owner, a.budget_id, nullif(b.rule, b.id) AS rule,
               (SELECT count(*) FROM coordination.budget_wait w WHERE w.budget_id = a.budget_id) AS waiting
-            FROM (SELECT *, row_number() OVER (PARTITION BY kind = 'budget-held' ORDER BY raised_at DESC, id) AS number
+            FROM (SELECT *, row_number() OVER (
+                PARTITION BY kind = 'budget-held', COALESCE(budget_id, '') LIKE {Customer.KeyScope
+                + ":%"} ORDER BY raised_at DESC, id) AS number
               FROM coordination.coord_v1_spend_alerts WHERE is_open AND (kind <> 'loop' OR run_id IN ({LiveChains}))) a
-            LEFT JOIN coordination.agent_type t ON t.agent_type = a.agent_type
+            LEFT JOIN coordination.agent_type t ON t.agent_type = a.agent_type LEFT JOIN coordination.budget b ON b.id = a.budget_id
             WHERE a.number <= {MaxAlertsOfOneKind:literal} ORDER BY a.number
             """,
             row => new SpendAlert(
@@ -65,7 +67,10 @@ internal sealed class SpendReads(Reads reads, TimeProvider time)
                 row.Text("kind") == "budget-held"
                     ? new BudgetHold(row.Text("budget_id"), row.Text("message"), (int)row.Long("waiting"))
                     : null
-            ),
+            )
+            {
+                Rule = row.TextOrNull("rule"),
+            },
             cancellationToken
         );
 

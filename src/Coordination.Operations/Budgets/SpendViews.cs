@@ -13,11 +13,11 @@ internal sealed record SpendReport(string By, DateTimeOffset Since, Spend Total,
 /// <summary>One group of calls. The key is null for calls without a team, owner or requester.</summary>
 internal sealed record SpendRow(string? Key, Spend Spend);
 
-/// <summary>Up to 1,000 budgets: those that hold steps, the periodic ones, and those of runs that were used within a day.</summary>
+/// <summary>The rules, and up to 1,000 budgets: those that hold steps, the periodic ones, and those of runs that were used within a day.</summary>
 internal sealed record BudgetList(IReadOnlyList<BudgetView> Rows);
 
 /// <summary>A budget, with its use in the current period.</summary>
-/// <param name="Id"><c>run:ID</c>, <c>loop:ID</c>, <c>agent:TYPE/PERIOD</c> or <c>team:NAME/PERIOD</c>.</param>
+/// <param name="Id"><c>run:ID</c>, <c>loop:ID</c>, <c>agent:TYPE/PERIOD</c>, <c>team:NAME/PERIOD</c>, <c>tenant:NAME/PERIOD</c> or <c>key:DIGEST/PERIOD</c>.</param>
 /// <param name="Mode"><c>hold</c>, <c>fail</c> or <c>warn</c>.</param>
 /// <param name="RunId">Its run, or the first run of its loop.</param>
 /// <param name="LimitMicroUsd">Null if it does not limit money. Both limits are 0 for a loop that has not been raised.</param>
@@ -40,6 +40,18 @@ internal sealed record BudgetView(
     int HeldSteps
 )
 {
+    /// <summary>Whether it charges the most that a call can cost.</summary>
+    public bool Strict { get; init; }
+
+    /// <summary>The name of its tenant or key, or the pattern of a rule.</summary>
+    public string? Covers { get; init; }
+
+    /// <summary>Whether this is a rule, which gives each customer of a pattern a budget, and spends nothing itself.</summary>
+    public bool IsRule { get; init; }
+
+    /// <summary>The id of the rule whose limits it follows.</summary>
+    public string? Rule { get; init; }
+
     public static BudgetView Of(BudgetInfo budget) =>
         new(
             budget.Id,
@@ -52,14 +64,24 @@ internal sealed record BudgetView(
             budget.UnknownCalls,
             budget.PeriodEndsAt,
             budget.HeldSteps
-        );
+        )
+        {
+            Strict = budget.Strict,
+            Covers = budget.Covers,
+            IsRule = budget.IsRule,
+            Rule = budget.Rule,
+        };
 }
 
 /// <summary>A budget that holds steps until a person raises it or cancels their runs.</summary>
 /// <param name="BudgetId">The budget.</param>
 /// <param name="Message">Why it holds them.</param>
 /// <param name="HeldSteps">How many it holds.</param>
-internal sealed record BudgetHold(string BudgetId, string Message, int HeldSteps);
+internal sealed record BudgetHold(string BudgetId, string Message, int HeldSteps)
+{
+    /// <summary>The name of its tenant or key, if it has one.</summary>
+    public string? Covers { get; init; }
+}
 
 /// <summary>An open row of <c>coord_v1_spend_alerts</c>, with the owner of its agent type. The hold is null unless it waits for a person.</summary>
 internal sealed record SpendAlert(
@@ -71,4 +93,8 @@ internal sealed record SpendAlert(
     string? AgentType,
     string? Owner,
     BudgetHold? Hold
-);
+)
+{
+    /// <summary>The rule that its budget shares with other customers.</summary>
+    public string? Rule { get; init; }
+}

@@ -22,7 +22,9 @@ internal sealed class BudgetDecisions(Reads reads) : IDecisionSource
             Source = Alerts,
             Columns = $"""
                 id, budget_id, message, raised_at, run_id, agent_type,
-                (SELECT count(*) FROM coordination.budget_wait w WHERE w.budget_id = listed.budget_id) AS waiting
+                (SELECT count(*) FROM coordination.budget_wait w WHERE w.budget_id = listed.budget_id) AS waiting,
+                (SELECT b.tenant FROM coordination.budget b WHERE b.id = listed.budget_id) AS tenant,
+                (SELECT b.fairness_key FROM coordination.budget b WHERE b.id = listed.budget_id) AS fairness_key
                 """,
             Order = $"raised_at, id",
             Where = [.. Holds(scope), at == "" ? null : (Sql)$"(raised_at, id) > ({Cursor.Time(at)}, {id})"],
@@ -64,7 +66,10 @@ internal sealed class BudgetDecisions(Reads reads) : IDecisionSource
             Ballot: null
         )
         {
-            Budget = new BudgetHold(budget, row.Text("message"), (int)row.Long("waiting")),
+            Budget = new BudgetHold(budget, row.Text("message"), (int)row.Long("waiting"))
+            {
+                Covers = CustomerBudgetStore.ReadName(budget, row),
+            },
         };
     }
 }

@@ -68,7 +68,7 @@ internal sealed class OverviewReads
 
     public Task<Overview> GetAsync(CancellationToken cancellationToken) => shared.GetAsync(cancellationToken);
 
-    /// <summary>The items to send notifications about. Unlike the page's list, it has an item for every spend alert and open breaker.</summary>
+    /// <summary>The items to send notifications about. Unlike the page's list, it has an item for every open breaker, and for every spend alert or its rule.</summary>
     public async Task<IReadOnlyList<Attention>> AttentionAsync(CancellationToken cancellationToken)
     {
         var (now, attention, _) = await situation.GetAsync(cancellationToken);
@@ -77,7 +77,7 @@ internal sealed class OverviewReads
             .. attention.Where(item =>
                 !AttentionKind.IsSpendAlert(item.Kind) && item.Kind is not (AttentionKind.Breaker or AttentionKind.Outdated)
             ),
-            .. now.SpendAlerts.Select(AttentionList.Of),
+            .. RuleAttention.Of(now.SpendAlerts),
             .. BreakerAttention.Of(now.Backends),
         ];
     }

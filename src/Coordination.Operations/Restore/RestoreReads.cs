@@ -70,7 +70,7 @@ internal sealed class RestoreReads(IUnitOfWorkFactory units)
                 ct
             ),
             Effects = await EffectsAsync($"changed_at >= {start}", ct),
-            Budgets = await BudgetsAsync($"period IS NOT NULL OR changed_at >= {start}", ct),
+            Budgets = await BudgetsAsync($"(period IS NOT NULL AND tenant IS NULL) OR changed_at >= {start}", ct),
             SpentMicroUsd = await SpentAsync(ct),
         };
     }
@@ -195,7 +195,12 @@ internal sealed class RestoreReads(IUnitOfWorkFactory units)
 
     private Task<IReadOnlyList<SavedBudget>> BudgetsAsync(Sql condition, CancellationToken ct) =>
         units.QueryAsync(
-            $"SELECT id, limit_usd, limit_tokens, spent_usd, spent_tokens FROM coordination.budget WHERE {condition} ORDER BY id",
+            $"""
+            SELECT id, limit_usd, limit_tokens, spent_usd, spent_tokens FROM (
+              SELECT id, limit_usd, limit_tokens, spent_usd, spent_tokens, period, tenant, changed_at FROM coordination.budget
+              UNION ALL SELECT id, limit_usd, limit_tokens, 0, 0, period, NULL, changed_at FROM coordination.budget_rule WHERE prefix IS NOT NULL
+            ) AS budgets WHERE {condition} ORDER BY id
+            """,
             row => new SavedBudget(
                 row.Text("id"),
                 row.LongOrNull("limit_usd"),

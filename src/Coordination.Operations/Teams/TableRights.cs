@@ -154,6 +154,7 @@ internal static class TableRights
         "ballot_record",
         "ballot_rejection",
         "budget",
+        "budget_rule",
         "budget_wait",
         "contract_deprecation",
         "contract_schema",

@@ -16,23 +16,23 @@ internal static class LoopRules
     public const int WarnAt = 20;
     public const int HoldAt = 50;
 
-    /// <summary>A run inherits at most this many budgets: the outermost ones, and the newest.</summary>
+    /// <summary>A run inherits at most this many budgets besides those of its customer: the outermost ones, and the newest.</summary>
     private const int MaxBudgets = 8;
 
     /// <summary>Counts consecutive submissions, each by another agent type than the one before, from runs that only paid for models.</summary>
     public static int StreakAfter(ChainOrigin origin) =>
         origin is { OnlyPaidForModels: true, HasAnswers: false } && origin.AgentType != origin.Submitter ? origin.Streak + 1 : 0;
 
-    public static List<string> With(this List<string> budgets, string id) =>
-        budgets.Contains(id) ? budgets
-        : budgets.Count < MaxBudgets ? [.. budgets, id]
-        :
-        [
-            .. budgets.Where(
-                (one, i) => i < MaxBudgets - 2 || one == BudgetRules.Compensation || one.StartsWith("loop:", StringComparison.Ordinal)
-            ),
-            id,
-        ];
+    public static List<string> With(this List<string> budgets, string id)
+    {
+        if (budgets.Contains(id))
+            return budgets;
+        var counted = budgets.FindAll(one => !Customer.IsBudget(one));
+        var dropped = counted
+            .Skip(counted.Count < MaxBudgets ? MaxBudgets : MaxBudgets - 2)
+            .Where(one => one != BudgetRules.Compensation && !one.StartsWith("loop:", StringComparison.Ordinal));
+        return [.. budgets.Except(dropped, StringComparer.Ordinal), id];
+    }
 }
 
 /// <summary>The run and step that caused a submission.</summary>

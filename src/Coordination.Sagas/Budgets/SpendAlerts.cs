@@ -27,8 +27,13 @@ internal static class SpendAlerts
             agentType,
             budget is { LimitUsd: 0, LimitTokens: 0 }
                 ? $"A suspected loop is held after {LoopRules.HoldAt} rounds, at agent {agentType}. It has cost {chain ?? Spend.None}. Raise budget {budget.Id} to let it go on, or cancel its runs."
-                : $"Budget {budget.Id} {Why(budget, unpricedModel)}. {(agentType is null ? "New ballots" : $"Steps of agent {agentType}")} are held until a person {(unpricedModel is null ? "raises it" : "sets the price")} or cancels their runs."
+                : $"Budget {budget.Id} {Why(budget, unpricedModel)}. {(agentType is null ? "New ballots" : $"Steps of agent {agentType}")} are held until a person {(unpricedModel is null ? "raises it" : "sets the price")} or cancels their runs.{NextPeriod(budget, unpricedModel)}"
         );
+
+    private static string NextPeriod(BudgetRow budget, string? unpricedModel) =>
+        Customer.IsBudget(budget.Id) && unpricedModel is null
+            ? $" They resume with the next period at {budget.PeriodEnd:u}. A run whose plan sets an earlier deadline expires first, and `coordination runs continue` then resumes its work."
+            : "";
 
     public static Sql Loop(ChainOrigin origin) =>
         Of(

@@ -3,7 +3,7 @@ using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
 
-/// <summary>Moves spend from its requester to the requester "erased". Every total stays the same.</summary>
+/// <summary>Moves spend from its requester to the requester "erased", and removes fairness keys from their budgets. Every total stays the same.</summary>
 internal static class SpendErasure
 {
     private static readonly string[] Sums = ["usd", "tokens", "calls", "unknown_calls", "estimated_calls"];
@@ -23,6 +23,12 @@ internal static class SpendErasure
     {
         Sql these = $"{runs.Concat(ballots):in}";
         work.Execute($"UPDATE coordination.run_chain SET requester = {Erased.Text} WHERE run_id {these}");
+        var ofRuns = await work.QueryAsync(
+            $"SELECT budgets FROM coordination.run WHERE run_id {runs:in} AND budgets IS NOT NULL",
+            row => BudgetRules.Split(row.Text("budgets")),
+            cancellationToken
+        );
+        EraseKeys(work, ofRuns.SelectMany(ids => ids).Where(Customer.IsKeyBudget));
         work.Execute($"UPDATE coordination.budget SET changed_by = {Erased.Text} WHERE id {runs.Select(BudgetRules.OfRun):in}");
         if (await work.QueryAsync($"SELECT 1 FROM coordination.spend WHERE run_id {these} LIMIT 1", _ => 1, cancellationToken) is [])
             return;
@@ -73,11 +79,18 @@ internal static class SpendErasure
     )
     {
         await new BudgetTable(work.Dialect).LockLedgerAsync(work, cancellationToken);
-        MoveWhole(
-            work,
-            requester,
-            $"requester = {requester} AND requester <> {Erased.Text} {Sql.If(tenants is not null, $"AND tenant {tenants ?? []:in}")}"
-        );
+        var ofTenants = Sql.If(tenants is not null, $"AND tenant {tenants ?? []:in}");
+        MoveWhole(work, requester, $"requester = {requester} AND requester <> {Erased.Text} {ofTenants}");
+        // The key of a caller's runs is its name by default.
+        Sql named = $"SELECT id FROM coordination.budget WHERE fairness_key = {requester} {ofTenants}";
+        EraseKeys(work, await work.QueryAsync(named, row => row.Text("id"), cancellationToken));
+    }
+
+    /// <summary>Writes the budgets in the order of their ids, in which charges lock them. The empty key names nobody.</summary>
+    private static void EraseKeys(IUnitOfWork work, IEnumerable<string> budgets)
+    {
+        foreach (var id in budgets.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
+            work.Execute($"UPDATE coordination.budget SET fairness_key = NULL WHERE id = {id} AND fairness_key <> ''");
     }
 
     private static async Task MoveAsync(IUnitOfWork work, string caller, Sql rows, Spend spend, CancellationToken cancellationToken)

@@ -70,6 +70,7 @@ public static class RunsRegistration
             services.GetRequiredService<TimeProvider>()
         ));
         builder.Services.AddSingleton<RecentRuns>();
+        builder.Services.AddSingleton<CustomerBudgets>();
         builder.Services.AddSingleton(services => new RunDriver(
             settings.ToLimits(),
             new RunStore(services.GetRequiredService<IUnitOfWorkFactory>().Dialect, settings, () => LocalAgentTypes(services, _ => true))
@@ -77,6 +78,7 @@ public static class RunsRegistration
                 Recent =
                     services.GetRequiredService<IUnitOfWorkFactory>() is PostgresStore ? services.GetRequiredService<RecentRuns>() : null,
                 FreeScopes = services.GetRequiredService<IUnitOfWorkFactory>() is PostgresStore store ? new FreeScopes(store) : null,
+                Customers = services.GetRequiredService<CustomerBudgets>(),
                 Admission = new AdmissionGate(
                     services.GetRequiredService<IUnitOfWorkFactory>(),
                     services.GetRequiredService<TimeProvider>()

@@ -118,6 +118,9 @@ public sealed record Decision
     /// <summary>For how long from now a held step has paused the run's limits. The calling run then pauses too.</summary>
     internal TimeSpan? PausedFor { get; init; }
 
+    /// <summary>Whether the deadline has moved for a hold by a customer's budget. The calling run then moves its own.</summary>
+    internal bool OutlastsHold { get; init; }
+
     /// <summary>All final outputs, if the decision ends the run as completed or partial. The terminal event may carry fewer.</summary>
     internal IReadOnlyDictionary<string, JsonElement>? Outputs { get; init; }
 }
@@ -135,8 +138,11 @@ public sealed record RunContext(DateTimeOffset Now, double Jitter, RunLimits Lim
     /// <summary>The effects of the steps that this decision ends without a result.</summary>
     internal ImmutableDictionary<JournalKey, StepEffects> Journals { get; init; } = ImmutableDictionary<JournalKey, StepEffects>.Empty;
 
-    /// <summary>Whether a budget that holds or fails calls covers the run. It is loaded when a step asks whether it may go on.</summary>
+    /// <summary>Whether a budget of the run or its conversation holds or fails calls. It is loaded when a step asks whether it may go on.</summary>
     internal bool HasEnforcedBudget { get; init; }
+
+    /// <summary>The deadline that the run needs because a customer's budget holds its work.</summary>
+    internal DateTimeOffset? DeadlineAfterHold { get; init; }
 
     /// <summary>The verdict on the hold whose timer fired.</summary>
     internal HoldVerdict HoldLimit { get; init; }

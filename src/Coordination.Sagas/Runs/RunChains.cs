@@ -158,14 +158,17 @@ internal sealed class RunChains(SqlDialect sql, LoopPolicy loops)
         return found is [{ } origin] && (team is null || team.Types.Contains(origin.AgentType, StringComparer.Ordinal)) ? origin : null;
     }
 
-    /// <summary>A chain with an enforcing budget is bounded already.</summary>
+    /// <summary>
+    /// A chain with an enforcing budget is bounded already. A customer's budget does not count: nobody has sized it for this work, it starts again in each
+    /// period, and a loop would use it up at the cost of the customer's other runs.
+    /// </summary>
     public async ValueTask<bool> IsEnforcedAsync(List<string> ids, RunDelivery delivery) =>
-        ids.Count > 0
+        ids.FindAll(id => !Customer.IsBudget(id)) is [_, ..] own
         && (
             await delivery.Work.QueryAsync(
                 new Statement(
                     $"SELECT 1 FROM {sql.Table("budget")} WHERE {sql.AnyOf("id", "@ids")} AND mode <> 'warn'",
-                    ("ids", ids.ToArray(), ColumnKind.Text)
+                    ("ids", own.ToArray(), ColumnKind.Text)
                 ),
                 _ => 1,
                 delivery.Token

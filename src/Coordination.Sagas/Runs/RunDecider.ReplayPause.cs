@@ -23,20 +23,16 @@ internal sealed partial class RunDecider
         if (until <= stepFrom || context.Now >= run.DeadlineAt)
             return;
         var added = until > runFrom ? until - runFrom : TimeSpan.Zero;
-        var deadline = run.DeadlineAt;
+        MoveDeadline(run.DeadlineAt + added);
         run = run with
         {
             StoodUntil = runFrom + added,
-            DeadlineAt = deadline + added,
             Locks = run.Locks is { } locks ? locks with { Hold = Extended(locks.Hold, added) } : null,
-            Steps = [.. run.Steps.Select(s => s with { WaitEndsAt = Moved(s.WaitEndsAt), QuestionEndsAt = Moved(s.QuestionEndsAt) })],
         };
         var pause = new ReplayPause(until, added + (At(id).ReplayPause?.Total ?? TimeSpan.Zero));
         Update(id, s => s with { ReplayPause = pause, Locks = Extended(s.Locks, until - stepFrom) });
         pausedFor = until - context.Now;
 
-        // The deadline's column is less precise than the times of the steps.
-        DateTimeOffset? Moved(DateTimeOffset? end) => (end - deadline)?.Duration() < TimeSpan.FromMilliseconds(1) ? deadline + added : end;
         DateTimeOffset NotBeforeNow(DateTimeOffset? time) => time > context.Now ? time.Value : context.Now;
     }
 

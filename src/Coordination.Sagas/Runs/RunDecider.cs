@@ -38,6 +38,7 @@ internal sealed partial class RunDecider(RunState state, RunContext context)
             NeededJournals = neededJournals,
             StepTransitions = stepTransitions,
             PausedFor = pausedFor,
+            OutlastsHold = outlastsHold,
             Outputs = finalOutputs,
         };
     }

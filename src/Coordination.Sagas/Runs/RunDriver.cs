@@ -171,6 +171,8 @@ public sealed partial class RunDriver
             mail.NotifyParent(work, saga, cause, parent.RunId);
         if (decision.PausedFor is { } pause && RunWriter.ParentOf(saga) is { Call: not null } caller)
             mail.NotifyParent(work, saga, cause, ReplayPause.Notice(caller, pause));
+        if (decision.OutlastsHold && RunWriter.ParentOf(saga) is { Call: not null } waiting)
+            mail.NotifyParent(work, saga, cause, CustomerHolds.Notice(waiting));
     }
 
     /// <summary>Returns false unless the run was erased. The rules never see a message to an erased run, so none of its content is stored.</summary>
@@ -347,6 +349,8 @@ public sealed partial class RunDriver
         saga.Tenant = cause.Tenant;
         saga.WatchedBy = continued is null ? Watchers.And(parent?.WatchedBy, team) : continued.Row.WatchedBy;
         saga.BusinessScope = submission.BusinessScope;
+        if (store.Customers is { } customers)
+            saga.Budgets = await customers.CoverAsync(saga.Budgets, cause.Tenant, saga.FairnessKey, work, delivery.Token);
         saga.Request =
             continued is not null ? continued.Row.Request
             : submission.Parent is null ? StoredRequest.OfRoot(submission, team?.Name)
@@ -385,7 +389,11 @@ public sealed partial class RunDriver
         var (work, _, _, token) = delivery;
         var known = await ContextAsync(delivery, hasLocks: run.Locks is not null);
         var stops = await reach.OfAsync(RunClock.Of(run, saga.Tenant, saga.TransactionId), isTimeUp: message is RunTimerDue, token);
-        known = known with { Pause = RunClock.PauseOf(run, stops, known.Now) };
+        known = known with
+        {
+            Pause = RunClock.PauseOf(run, stops, known.Now),
+            DeadlineAfterHold = await CustomerHolds.DeadlineAsync(message, run, saga.Budgets, limits, delivery),
+        };
         return message switch
         {
             RunTimerDue due when RunTimer.Parse(due.Kind) == RunTimerKind.Start && run.Steps.Any(IsWaitingForAdmission) =>

@@ -20,6 +20,7 @@ internal sealed partial class RunRetention(
     private static readonly TimeSpan Every = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private readonly OldJournals journals = new(units);
+    private readonly IdleBudgets idleBudgets = new(units);
 
     /// <summary>How long large inputs without a known submission are kept. The submission may still be in a broker.</summary>
     private static readonly TimeSpan KeepLost = TimeSpan.FromDays(7);
@@ -80,6 +81,11 @@ internal sealed partial class RunRetention(
             {
                 await Task.Delay(Pause, Time, cancellationToken);
             }
+        }
+
+        while (await idleBudgets.RemoveAsync(options.KeepEnded, cancellationToken))
+        {
+            await Task.Delay(Pause, Time, cancellationToken);
         }
 
         return removed;

@@ -90,6 +90,8 @@ public static class RunRules
     {
         var current = context.Pause is { } paused && state.IsActive ? RunClock.After(state, paused) : state;
         var decider = new RunDecider(current, context);
+        if (context.DeadlineAfterHold is { } deadline)
+            decider.OutlastHold(deadline);
         switch (message)
         {
             case SubmitRun submission:
@@ -147,6 +149,8 @@ public static class RunRules
                 break;
             case RunTimerDue { Kind: ReplayPause.NoticeKind } notice:
                 decider.ChildHeld(notice);
+                break;
+            case RunTimerDue { Kind: CustomerHolds.NoticeKind }:
                 break;
             case RunTimerDue { Kind: ConversationTurns.WakeKind }:
                 decider.EarlierTurnsEnded();

@@ -22,6 +22,9 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
     /// <summary>Null for a store without admission limits.</summary>
     public AdmissionGate? Admission { get; init; }
 
+    /// <summary>Null for a store without budgets for customers.</summary>
+    public CustomerBudgets? Customers { get; init; }
+
     private const string ReleaseScopes = """
         DELETE FROM coordination.run_scope s USING {rows}
         WHERE s.tenant = r."tenant" AND s.requester = r."requester" AND s.scope = r."scope" AND s.run_id = r."run"

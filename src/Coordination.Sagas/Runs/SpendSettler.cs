@@ -12,13 +12,21 @@ internal sealed partial class SpendSettler : PeriodicService
     private readonly IUnitOfWorkFactory units;
     private readonly SpendLedger ledger;
     private readonly BudgetHolds holds;
+    private readonly CustomerBudgets customers;
     private readonly EndsHere ends;
     private readonly ILogger logger;
 
-    public SpendSettler(IUnitOfWorkFactory units, KnownTeams teams, EndsHere ends, TimeProvider time, ILoggerFactory loggers)
+    public SpendSettler(
+        IUnitOfWorkFactory units,
+        KnownTeams teams,
+        CustomerBudgets customers,
+        EndsHere ends,
+        TimeProvider time,
+        ILoggerFactory loggers
+    )
         : base(Every, time)
     {
-        (this.units, this.ends) = (units, ends);
+        (this.units, this.customers, this.ends) = (units, customers, ends);
         // Operators filter logs by this category, so it keeps the former name of the class.
         logger = loggers.CreateLogger("Coordination.Sagas.Runs.SpendKeeper");
         ledger = new SpendLedger(units, teams);
@@ -37,17 +45,19 @@ internal sealed partial class SpendSettler : PeriodicService
     /// <summary>Makes one pass. With nothing to do it costs one read.</summary>
     public async Task SettleAsync(CancellationToken cancellationToken)
     {
-        var (unsettled, waiting, unlogged) = (
+        var askedAt = Time.GetTimestamp();
+        var (unsettled, waiting, unlogged, rules) = (
             await units.QueryAsync(
                 $"""
                 SELECT (SELECT min(id) FROM coordination.spend WHERE NOT settled) IS NOT NULL AS unsettled,
                   EXISTS (SELECT 1 FROM coordination.budget_wait) AS waiting,
-                  EXISTS (SELECT 1 FROM coordination.spend_alert WHERE NOT logged) AS unlogged
+                  EXISTS (SELECT 1 FROM coordination.spend_alert WHERE NOT logged) AS unlogged, {CustomerBudgets.Version} AS rules
                 """,
-                row => (row.Bool("unsettled"), row.Bool("waiting"), row.Bool("unlogged")),
+                row => (row.Bool("unsettled"), row.Bool("waiting"), row.Bool("unlogged"), row.Text("rules")),
                 cancellationToken
             )
         )[0];
+        customers.Confirm(rules, askedAt);
         for (var after = unsettled ? 0 : (long?)null; after is { } id; )
             after = await SettleAsync(id, cancellationToken);
         var (steps, woke) = waiting ? await holds.CheckAsync(cancellationToken) : default;

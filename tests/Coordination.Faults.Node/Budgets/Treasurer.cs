@@ -17,6 +17,16 @@ internal sealed class Treasurer(RunClient runs, BudgetClient budgets, PriceClien
                 await prices.SetAsync(BudgetWork.Prices, By);
                 await budgets.SetAsync(BudgetScope.Agent(BudgetWork.Spender), BudgetPeriod.Month, By, Usd(amount));
                 return true;
+            case ["each-key", var amount]:
+                await prices.SetAsync(BudgetWork.Prices, By);
+                await budgets.SetAsync(BudgetScope.Key("*"), BudgetPeriod.Month, By, Usd(amount), strict: true);
+                return true;
+            case ["as", var key, var run, var agentType, var calls, var count]:
+                await runs.SubmitAsync(
+                    BudgetWork.PlanOf(agentType, new Order(BudgetWork.Large, Number(calls), Number(count))),
+                    new SubmitOptions { RunId = Guid.Parse(run), FairnessKey = key }
+                );
+                return true;
             case ["raise", var id, var amount]:
                 await budgets.RaiseAsync(id, By, Usd(amount));
                 return true;

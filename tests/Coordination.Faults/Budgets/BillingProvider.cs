@@ -26,6 +26,9 @@ internal sealed class BillingProvider : IAsyncDisposable
     /// <summary>What the calls of these agent types have cost so far.</summary>
     public long BillOf(IEnumerable<string> agentTypes) => agentTypes.Sum(type => bills.GetValueOrDefault(type));
 
+    /// <summary>What the calls of these runs have cost so far.</summary>
+    public long BillOf(IEnumerable<Guid> runs) => runs.Sum(run => bills.GetValueOrDefault($"{run}"));
+
     public ValueTask DisposeAsync() => provider.DisposeAsync();
 
     private async Task<Reply> AnswerAsync(ModelRequest request, CancellationToken ct)
@@ -37,10 +40,12 @@ internal sealed class BillingProvider : IAsyncDisposable
         }
 
         // The prompts under the plan's budget have nearly a token for each byte, which only a strict estimate covers.
-        var agentType = request.UserTexts[0].Split(' ')[0];
+        var words = request.UserTexts[0].Split(' ');
+        var (agentType, run) = (words[0], words[1]);
         var usage = new Usage((Agents.OfPlan.Contains(agentType) ? 1_180 : 380) + (number % 20), Tariff.MaxOutput - (number % 6));
         var cost = Tariff.Of(request.Model, usage.Input, usage.Output);
         bills.AddOrUpdate(agentType, cost, (_, sum) => sum + cost);
+        bills.AddOrUpdate(run, cost, (_, sum) => sum + cost);
         await Task.Delay(latency, ct);
         return Reply.Text("Done.") with { Usage = usage };
     }

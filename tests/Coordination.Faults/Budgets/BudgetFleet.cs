@@ -37,7 +37,7 @@ internal sealed class BudgetFleet(BudgetSettings settings, Broker broker, string
                 ))
                 .ToList();
             lives.AddRange(own);
-            AddWorker(life => own.ElementAtOrDefault(life - 1)?.Environment);
+            AddWorker(life => own.ElementAtOrDefault(life - 1)?.Environment, settings.WorkerProgram);
         }
 
         // The ledger takes the owner of a call from the announcement of its agent type.

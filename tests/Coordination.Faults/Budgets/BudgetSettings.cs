@@ -23,6 +23,9 @@ public sealed record BudgetSettings
     /// <summary>Without it, the plan's budget underestimates its calls, and the suite must fail.</summary>
     public bool IsStrict { get; init; } = true;
 
+    /// <summary>The node program of the workers, if it is that of an earlier release.</summary>
+    public string? WorkerProgram { get; init; }
+
     /// <summary>How long the provider takes to answer.</summary>
     public TimeSpan Latency { get; init; } = TimeSpan.FromMilliseconds(10);
 

@@ -1,6 +1,7 @@
 using Coordination.Contracts;
 using Coordination.Testing.Providers;
 using Coordination.Workers;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Gateway.Tests.Models;
 
@@ -201,6 +202,40 @@ public sealed class When_a_program_calls_a_model(ModelHosts hosts) : IClassFixtu
 
         (await Should.ThrowAsync<InvalidOperationException>(() => host.Test.RunToEndAsync(run, Token))).Message.ShouldContain("budget");
         host.Requests.ShouldBeEmpty();
+    }
+
+    [Theory, Trait("tier", "wide"), Trait("req", "BKP-11")]
+    [MemberData(nameof(Sdk.Names), MemberType = typeof(Sdk))]
+    public async Task The_provider_bills_a_key_at_most_its_budget_and_the_held_run_goes_on_next_month(string sdk)
+    {
+        // A call costs $0.005, so the budget pays for one.
+        var host = await HostAsync(sdk, _ => Reply.Text("Dear.") with { Usage = new(0, 50) });
+        var (test, budgets) = (host.Test, host.Test.Services.GetRequiredService<BudgetClient>());
+        await budgets.SetAsync(
+            BudgetScope.Key("default/shop-*"),
+            BudgetPeriod.Month,
+            "ana",
+            usd: 0.009m,
+            strict: true,
+            cancellationToken: Token
+        );
+
+        var (paid, held, other) = (await AskAsync("shop-1"), await AskAsync("shop-1"), await AskAsync("shop-2"));
+
+        string[] statuses = [await StatusAsync(paid), await StatusAsync(held), await StatusAsync(other)];
+        statuses.ShouldBe([RunInfo.Completed, RunInfo.Running, RunInfo.Completed]);
+        host.Requests.Length.ShouldBe(2);
+        await test.AdvanceAsync(TimeSpan.FromDays(32), Token);
+        (await StatusAsync(held), host.Requests.Length).ShouldBe((RunInfo.Completed, 3));
+
+        async Task<Guid> AskAsync(string key)
+        {
+            var run = await test.Runs.SubmitAsync(Asker, new("chat", false), new() { FairnessKey = key }, cancellationToken: Token);
+            await test.AdvanceAsync(TimeSpan.Zero, Token);
+            return run.RunId;
+        }
+
+        async Task<string> StatusAsync(Guid run) => (await test.Runs.GetAsync(run, Token))!.Status;
     }
 
     [Theory]

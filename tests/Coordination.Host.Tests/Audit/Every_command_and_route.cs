@@ -195,6 +195,18 @@ public sealed partial class Every_command_and_route(WatchedInstallation site) : 
         );
         await ChangeAsync("budgets cancel agent:asker/day");
         await ChangeAsync("budgets remove agent:asker/day");
+        await PostAsync(
+            "/budgets/set",
+            new
+            {
+                scope = "agent",
+                name = "asker",
+                period = "day",
+                usd = 5,
+                reason = Reason,
+            }
+        );
+        await PostAsync("/budgets/remove", new { id = "agent:asker/day", reason = Reason });
         await ChangeAsync("backends set openai --concurrency 4");
         const string Learned = "INSERT INTO coordination.backend_state VALUES ('openai', '', 1, '{}', 0, 0, now())";
         await site.ScalarAsync(Learned);

@@ -57,7 +57,7 @@ public sealed class When_a_budget_is_mistyped
     [InlineData("budgets set agent a --usd 5 --per week", "--per 'week' is unknown. It must be one of hour, day, month.")]
     [InlineData("budgets set agent a --usd 5 --per 1", "--per '1' is unknown")]
     [InlineData("budgets set agent a --usd 5 --per day --mode holt", "(did you mean 'hold'?)")]
-    [InlineData("budgets set tenant a --usd 5 --per day", "The scope 'tenant' is unknown. It must be one of agent, team.")]
+    [InlineData("budgets set caller a --usd 5 --per day", "The scope 'caller' is unknown. It must be one of agent, team, key, tenant.")]
     [InlineData("spend --by agent,modle", "--by 'modle' is unknown")]
     [InlineData("spend --since 0d", "--since '0d' must be from 1d to 3660d")]
     [InlineData("spend --since 24h", "Spend is summed by whole UTC days.")]

@@ -9,7 +9,7 @@ internal static class StoredColumns
         ballot: requester question options opening progress
         ballot_record: line
         ballot_rejection: problems
-        budget: changed_by
+        budget: changed_by fairness_key
         conversation: key state labels late_notes
         conversation_turn: message_id added state input reply submission answers prior_state replaced
         dead_letter: detail body meta failures settled_because error
@@ -87,7 +87,8 @@ internal static class StoredColumns
         ballot_decision: tenant outcome option arguments_hash tier decided_by policy step_id
         ballot_record: kind hash
         ballot_rejection: tenant reason opened_by
-        budget: id period mode
+        budget: id period mode tenant rule
+        budget_rule: id prefix period mode changed_by
         budget_wait: step_id budget_id agent_type unpriced_model
         contract_deprecation: agent_type contract successor announced
         contract_schema: agent_type contract hash input_schema output_schema build

@@ -238,9 +238,12 @@ internal sealed class ActingHost : IAsyncDisposable
 internal static class Requests
 {
     /// <summary>Posts an operation as the page does.</summary>
-    public static Task<HttpResponseMessage> OperateAsync(this HttpClient client, object request, Guid? key = null)
+    public static Task<HttpResponseMessage> OperateAsync(this HttpClient client, object request, Guid? key = null) =>
+        client.ChangeAsync("operations", request, key);
+
+    public static Task<HttpResponseMessage> ChangeAsync(this HttpClient client, string path, object request, Guid? key = null)
     {
-        var message = new HttpRequestMessage(HttpMethod.Post, "operations") { Content = JsonContent.Create(request) };
+        var message = new HttpRequestMessage(HttpMethod.Post, path) { Content = JsonContent.Create(request) };
         message.Headers.Add("X-Coordination", "1");
         message.Headers.Add("Idempotency-Key", (key ?? Guid.NewGuid()).ToString());
         return client.SendAsync(message, TestContext.Current.CancellationToken);

@@ -204,6 +204,50 @@ public abstract class When_runs_cost_money(bool postgres) : IAsyncLifetime
         Notified.Count.ShouldBe(7);
     }
 
+    [Fact, Trait("req", "BKP-11")]
+    public async Task An_approver_sets_a_rule_whose_holds_name_their_keys_and_share_a_notification_without_them()
+    {
+        object Rule(string name, string period = "month") =>
+            new
+            {
+                scope = "key",
+                name,
+                period,
+                usd = 0.5m,
+                reason = "launch",
+            };
+        using var otto = host.As("otto", "operator");
+        await ShouldRefuseAsync(otto.ChangeAsync("budgets/set", Rule("*")), HttpStatusCode.Forbidden, "approver");
+        await ShouldRefuseAsync(ann.ChangeAsync("budgets/set", Rule("acme")), HttpStatusCode.BadRequest, "TENANT/KEY");
+        await ShouldRefuseAsync(ann.ChangeAsync("budgets/set", Rule("*", "week")), HttpStatusCode.BadRequest, "hour, day, month");
+        (await (await ann.ChangeAsync("budgets/set", Rule("*"))).JsonAsync()).GetProperty("isRule").GetBoolean().ShouldBeTrue();
+        string[] keys = ["mia", "noah", "<b>zoe</b>"];
+
+        var plan = Plan.Named("research").Step("one", "spender", Large).Build();
+        var runs = await Task.WhenAll(keys.Select(key => Runs.SubmitAsync(plan, new() { FairnessKey = key }, Stop)));
+
+        Rows(await UntilAsync("decisions", page => Rows(page).Count == keys.Length))
+            .Select(decision => Text(decision.GetProperty("budget"), "covers"))
+            .ShouldBe(keys.Select(key => $"default/{key}"), ignoreOrder: true);
+        await UntilAsync("overview", page => page.GetProperty("nav").GetProperty("budgets").GetInt32() == keys.Length);
+        (await host.Services.GetRequiredService<OverviewReads>().AttentionAsync(Stop))
+            .Count(item => item.Kind == "budget")
+            .ShouldBeLessThan(keys.Length, "one item, or two if an hour has just begun");
+        await Eventually.Until(() => Task.FromResult(Notified.Count > 0), MaxWait, "the notification", Stop);
+        Text(Notified[0], "detail").ShouldContain("of the rule key:*/month");
+        keys.ShouldAllBe(key => !Text(Notified[0], "detail").Contains(key, StringComparison.Ordinal));
+
+        await (await ann.ChangeAsync("budgets/remove", new { id = "key:*/month", reason = "over" })).JsonAsync();
+
+        foreach (var run in runs)
+            (await Runs.WaitAsync(run, MaxWait, Stop)).Status.ShouldBe("completed");
+        await ShouldRefuseAsync(
+            ann.ChangeAsync("budgets/remove", new { id = "key:*/month", reason = "again" }),
+            HttpStatusCode.NotFound,
+            "no such"
+        );
+    }
+
     private Task<Guid> SubmitAsync(Spending input, decimal? budget = null)
     {
         var plan = Plan.Named("research").Step("one", "spender", input).Within(TimeSpan.FromHours(1));

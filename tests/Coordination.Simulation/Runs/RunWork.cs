@@ -116,6 +116,7 @@ internal sealed class RunWork
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<EndsHere>()
         ));
+        services.AddSingleton<CustomerBudgets>();
         services.AddSingleton<SpendSettler>();
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<LockSweep>(provider, options.KeepEnded));
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<WaitSweep>(provider, options.LookAfter));

@@ -177,6 +177,7 @@ internal sealed class EmbeddedInstallation : Installation
                 SagaAgents.AddTo(coordination.Services, this);
                 JobAgents.AddTo(coordination.Services, this);
                 Archive.AddTo(coordination.Services, this);
+                Spender.AddTo(coordination.Services, Model);
                 AddOperator(coordination.Services);
             },
             Options with

@@ -127,6 +127,8 @@ internal sealed class Generator
             operations.Add(Saga.DrawHazard(random));
         if (defaults == TestDefaults.Newest && OneOf(true, false))
             operations.Add(new ExpireKey(new Send(Turn(Fate.Completes)), AfterPaying: random.Next(4) > 0, Crashes: random.Next(3) == 0));
+        if (random.Next(6) == 0)
+            operations.Add(Overspend.Draw(random));
         return operations;
     }
 

@@ -19,6 +19,7 @@ internal abstract class Installation : IAsyncDisposable
     public Suppliers Suppliers { get; set; } = new();
     public Till Till { get; } = new();
     public Archive Archive { get; } = new();
+    public MeteredModel Model { get; } = new();
     public Build Build { get; set; } = new();
 
     /// <inheritdoc cref="History.KeepsAnswers"/>

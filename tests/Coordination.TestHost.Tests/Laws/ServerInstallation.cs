@@ -22,6 +22,7 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
         .. SagaAgents.Types,
         .. JobAgents.Types,
         Archive.Importer.AgentType,
+        .. Spender.Types,
     ];
 
     private readonly string password = Guid.NewGuid().ToString("N");
@@ -189,6 +190,7 @@ internal sealed class ServerInstallation(PostgresServer postgres, Uri hostBroker
             SagaAgents.AddTo(services, this);
             JobAgents.AddTo(services, this);
             Archive.AddTo(services, this);
+            Spender.AddTo(services, Model);
         });
 
     private async Task StopAllAsync()

@@ -42,6 +42,20 @@ public sealed class A_ballot_under_a_budget
         (await test.RunToEndAsync(run.RunId, Token)).Status.ShouldBe(isCancelled ? RunInfo.Cancelled : RunInfo.Completed);
     }
 
+    [Fact, Trait("req", "BKP-11")]
+    public async Task Is_held_by_the_strict_budget_of_its_customer_which_moves_the_deadline_of_its_run()
+    {
+        await using var board = await StartAsync(TestDefaults.Newest);
+        var (test, budgets) = (board.Test, board.Test.Services.GetRequiredService<BudgetClient>());
+        var budget = await budgets.SetAsync(BudgetScope.Tenant("default"), BudgetPeriod.Month, "ana", null, 4_000, default, true, Token);
+        var run = await test.SubmitAsync("3");
+
+        await test.AdvanceAsync(TimeSpan.FromMinutes(10), Token);
+
+        (await board.Ballots.ListAsync(cancellationToken: Token)).Count.ShouldBe(2);
+        (await test.Runs.GetAsync(run.RunId, Token))!.DeadlineAt.ShouldBe(budget.PeriodEndsAt!.Value.AddDays(7));
+    }
+
     [Fact]
     public async Task Fails_once_the_strict_budget_of_a_voter_is_used_up()
     {

@@ -371,6 +371,7 @@ export interface BudgetHold {
   budgetId: string
   message: string
   heldSteps: number
+  covers: string | null
 }
 
 export interface BudgetList {
@@ -388,6 +389,10 @@ export interface BudgetView {
   unknownCalls: number
   periodEndsAt: Time | null
   heldSteps: number
+  strict: boolean
+  covers: string | null
+  isRule: boolean
+  rule: string | null
 }
 
 export interface CallContents {

@@ -44,6 +44,7 @@ export const Held = ({ decision, hold, raised, next }: Props) => {
               <Untrusted text={decision.runName ?? 'open'} line />
             </Link>,
           ],
+          !!hold.covers && ['Customer', <Untrusted text={hold.covers} line />],
           decision.agentType !== null && ['Agent type', <AgentLink type={decision.agentType} />],
           ['Held steps', count(hold.heldSteps)],
           ['Waiting for', <Ago at={decision.since} />],

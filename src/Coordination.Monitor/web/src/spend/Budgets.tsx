@@ -1,13 +1,17 @@
+import { useState } from 'react'
 import { Link } from 'wouter'
 import { useApi } from '../api/queries'
 import type { BudgetList, BudgetView } from '../api/types'
-import { ActionButton } from '../operations/ActionButton'
+import { ActionButton, useRoleWhy } from '../operations/ActionButton'
+import { Button } from '../ui/Button'
 import { count, money, spendText } from '../ui/format'
 import { Section } from '../ui/Page'
 import { Table } from '../ui/Table'
 import { Until } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import { Empty, View } from '../ui/View'
+import { BudgetDialog, type Edit } from './BudgetDialog'
+import { draftOf, emptyDraft } from './draft'
 import css from './spend.module.css'
 
 const usedText = (budget: BudgetView): string =>
@@ -32,11 +36,65 @@ const Used = ({ budget }: { budget: BudgetView }) => {
   )
 }
 
-/** The budgets, with their use in the current period. */
+const ruleText = ({ limitMicroUsd, limitTokens }: BudgetView): string =>
+  `${[limitMicroUsd && money(limitMicroUsd), limitTokens && `${count(limitTokens)} tokens`].filter(Boolean).join(' and ')} each`
+
+/** The id of a key's budget has only a digest, so the key's name comes first. */
+const Name = ({ budget }: { budget: BudgetView }) =>
+  budget.runId ? (
+    <Link href={`/runs/${budget.runId}`}>
+      <Untrusted text={budget.id} line />
+    </Link>
+  ) : (
+    <div>
+      <Untrusted text={budget.covers && !budget.isRule ? budget.id.replace(/:.*\//, () => `:${budget.covers}/`) : budget.id} line />
+      {budget.rule && (
+        <small>
+          <Untrusted text={`by the rule ${budget.rule}`} line />
+        </small>
+      )}
+    </div>
+  )
+
+const Actions = ({ budget, onEdit }: { budget: BudgetView; onEdit: (edit: Edit) => void }) => {
+  const why = useRoleWhy('approver')
+  const draft = draftOf(budget)
+  return (
+    <div className="row">
+      {!budget.isRule && (
+        <ActionButton
+          intent={{ kind: 'budget.raise', targets: [{ budget: budget.id }], about: <Untrusted text={budget.covers ?? budget.id} mono /> }}
+          needs="approver"
+          label="Raise…"
+          small
+        />
+      )}
+      {draft && (
+        <Button small why={why} onClick={() => onEdit({ verb: 'set', draft, budget })} data-testid="budget-edit">
+          Edit…
+        </Button>
+      )}
+      {(budget.isRule || budget.periodEndsAt) && !budget.rule && (
+        <Button small why={why} onClick={() => onEdit({ verb: 'remove', budget })} data-testid="budget-remove">
+          Remove…
+        </Button>
+      )}
+    </div>
+  )
+}
+
+/** The rules, and the budgets with their use in the current period. */
 export const Budgets = () => {
   const query = useApi<BudgetList>('spend', '/budgets', { keep: true })
+  const [edit, setEdit] = useState<Edit | null>(null)
+  const why = useRoleWhy('approver')
+  const add = (
+    <Button small why={why} onClick={() => setEdit({ verb: 'set', draft: emptyDraft })} data-testid="budget-add">
+      Set a budget…
+    </Button>
+  )
   return (
-    <Section title="Budgets" id="budgets" note="current period">
+    <Section title="Budgets" id="budgets" note="current period" actions={add}>
       <View query={query} what="the budgets">
         {({ rows }) =>
           rows.length === 0 ? (
@@ -52,16 +110,9 @@ export const Budgets = () => {
                   key: 'budget',
                   head: 'Budget',
                   wide: true,
-                  cell: row =>
-                    row.runId === null ? (
-                      <Untrusted text={row.id} line />
-                    ) : (
-                      <Link href={`/runs/${row.runId}`}>
-                        <Untrusted text={row.id} line />
-                      </Link>
-                    ),
+                  cell: row => <Name budget={row} />,
                 },
-                { key: 'used', head: 'Used', align: 'end', cell: row => <Used budget={row} /> },
+                { key: 'used', head: 'Used', align: 'end', cell: row => (row.isRule ? ruleText(row) : <Used budget={row} />) },
                 { key: 'mode', head: 'At the limit', nowrap: true, cell: row => <Untrusted text={row.mode} line /> },
                 {
                   key: 'held',
@@ -74,20 +125,14 @@ export const Budgets = () => {
                 {
                   key: 'act',
                   head: <span className="visually-hidden">Actions</span>,
-                  cell: row => (
-                    <ActionButton
-                      intent={{ kind: 'budget.raise', targets: [{ budget: row.id }], about: <Untrusted text={row.id} mono /> }}
-                      needs="approver"
-                      label="Raise…"
-                      small
-                    />
-                  ),
+                  cell: row => <Actions budget={row} onEdit={setEdit} />,
                 },
               ]}
             />
           )
         }
       </View>
+      {edit && <BudgetDialog edit={edit} onClose={() => setEdit(null)} />}
     </Section>
   )
 }
