@@ -45,6 +45,7 @@ public sealed partial class What_commands_print
             list => list.GetProperty("alerts").EnumerateArray().Any(alert => alert.GetProperty("kind").ValueEquals("budget-held"))
         );
         await PrintAsync("budgets list");
+        await PrintAsync("budgets show", "agent:reporter/month");
         await PrintAsync("admission set", "caller nobody --runs 1 --usd-per-day 1");
         await PrintAsync("admission list");
         await PrintAsync("admission remove", "caller nobody");

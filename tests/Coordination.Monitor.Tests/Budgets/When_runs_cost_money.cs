@@ -204,7 +204,7 @@ public abstract class When_runs_cost_money(bool postgres) : IAsyncLifetime
         Notified.Count.ShouldBe(7);
     }
 
-    [Fact, Trait("req", "BKP-11")]
+    [Fact, Trait("tier", "wide"), Trait("req", "BKP-11")]
     public async Task An_approver_sets_a_rule_whose_holds_name_their_keys_and_share_a_notification_without_them()
     {
         object Rule(string name, string period = "month") =>

@@ -42,7 +42,7 @@ public sealed class A_ballot_under_a_budget
         (await test.RunToEndAsync(run.RunId, Token)).Status.ShouldBe(isCancelled ? RunInfo.Cancelled : RunInfo.Completed);
     }
 
-    [Fact, Trait("req", "BKP-11")]
+    [Fact, Trait("tier", "wide"), Trait("req", "BKP-11")]
     public async Task Is_held_by_the_strict_budget_of_its_customer_which_moves_the_deadline_of_its_run()
     {
         await using var board = await StartAsync(TestDefaults.Newest);

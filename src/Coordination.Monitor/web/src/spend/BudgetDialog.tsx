@@ -28,7 +28,11 @@ export const BudgetDialog = ({ edit, onClose }: { edit: Edit; onClose: () => voi
   const [reason, setReason] = useState('')
   const change = useMutation({
     mutationFn: () =>
-      postJson<BudgetView>(`/budgets/${edit.verb}`, { ...(isSet ? requestOf(draft) : { id: edit.budget.id }), reason: reason.trim() }, newKey()),
+      postJson<BudgetView>(
+        `/budgets/${edit.verb}`,
+        { ...(isSet ? requestOf(draft) : { id: edit.budget.id }), reason: reason.trim() },
+        newKey(),
+      ),
     onSuccess: () => {
       onClose()
       toast(isSet ? 'The budget was set.' : 'The limit was removed.')

@@ -106,12 +106,7 @@ export const Budgets = () => {
               id={row => row.id}
               tone={row => (row.heldSteps > 0 ? 'warn' : undefined)}
               columns={[
-                {
-                  key: 'budget',
-                  head: 'Budget',
-                  wide: true,
-                  cell: row => <Name budget={row} />,
-                },
+                { key: 'budget', head: 'Budget', wide: true, cell: row => <Name budget={row} /> },
                 { key: 'used', head: 'Used', align: 'end', cell: row => (row.isRule ? ruleText(row) : <Used budget={row} />) },
                 { key: 'mode', head: 'At the limit', nowrap: true, cell: row => <Untrusted text={row.mode} line /> },
                 {
