@@ -7,14 +7,14 @@ internal static class GrowthCommand
 {
     private const string Quick = "--quick";
 
-    private static IEnumerable<string> Names => RunShape.All.Select(shape => shape.Name).Prepend(FixedCost.Name);
+    private static IEnumerable<string> Names => RunShape.All.Select(shape => shape.Name).Prepend(FixedCost.Name).Append(QueueCost.Name);
 
     private static string Usage =>
         $"""
             usage: bench/run.sh growth [{Quick}] [SHAPE...]
 
               {Quick}   small sizes, which take under a minute
-              SHAPE     of {string.Join(", ", Names)} (default: all)
+              SHAPE     of {string.Join(", ", Names)} (default: all but {QueueCost.Name})
             """;
 
     public static async Task<int> RunAsync(string[] args)
@@ -66,6 +66,9 @@ internal static class GrowthCommand
 
         if (!table.IsEmpty)
             await output.WriteLineAsync($"{table}\nx is the ratio to the row above.");
+        // Its runs stay queued, so it comes last.
+        if (names.Contains(QueueCost.Name))
+            await output.WriteLineAsync(await QueueCost.MeasureAsync(runs, meter, database, args.Contains(Quick)));
         return 0;
     }
 

@@ -15,6 +15,10 @@ internal sealed class MeasuredRuns(IHost host, IHost worker, CostMeter meter) : 
 
     private readonly RunClient client = host.Services.GetRequiredService<RunClient>();
 
+    public RunClient Client => client;
+
+    public AdmissionClient Admission => host.Services.GetRequiredService<AdmissionClient>();
+
     public static async Task<MeasuredRuns> StartAsync(Uri broker, string database, CostMeter meter)
     {
         var hosting = Host.CreateEmptyApplicationBuilder(null);

@@ -105,8 +105,8 @@ public sealed record RunState
     [JsonInclude]
     internal RunLocks? Locks { get; init; }
 
-    /// <summary>Whether it waits for, or holds, a place under a concurrency limit.</summary>
-    internal bool HasJoinedQueue => Steps is [{ HasJoinedQueue: true }, ..];
+    /// <summary>Whether it waits for, or holds, a place under a concurrency limit. A host of an earlier release drops the flag, and keeps the wait.</summary>
+    internal bool HasJoinedQueue => Steps is [{ HasJoinedQueue: true }, ..] || Steps.Any(step => step.IsWaitingForPlace);
 
     /// <summary>Returns the run's requests for locks, waiting or granted.</summary>
     internal Dictionary<LockKey, LockHold> LockRequests()

@@ -14,7 +14,7 @@ public sealed class Concurrency_limits_in_a_file(AdmissionSite.InFile site)
     : ConcurrencyContract(site),
         IClassFixture<AdmissionSite.InFile>;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class Concurrency_limits_on_servers(AdmissionSite.OnServers site)
     : ConcurrencyContract(site),
         IClassFixture<AdmissionSite.OnServers>

@@ -164,6 +164,7 @@ const detail = (more: Partial<RunSummary> = {}): RunDetail => ({
   children: null,
   undo: null,
   rerun: null,
+  queue: null,
   heldBy: null,
   goodRunId: null,
   priority: null,
@@ -846,5 +847,17 @@ describe('the registry', () => {
       '/?kind=model&name=large',
     )
     for (const words of ['ticket', 'ann', 'All others', '6 uses']) expect(text).toContain(words)
+  })
+})
+
+describe('a queued run', () => {
+  const page = (shown: RunDetail) => html(createElement(RunPage, { params: { id: runId } }), [[`run:${runId}`, `/runs/${runId}`, shown]])
+
+  it('leads from its page to the runs that hold the places, and shows its key as text', () => {
+    const queue = { name: 'key:import/default/<b>', limit: 'key:import/*', atOnce: 1, running: 1, waiting: 2, holders: [ballot] }
+    const markup = page({ ...detail({ waitKind: 'concurrency-limit', waitsFor: 'a place under the concurrency limit' }), queue })
+    expect(linksOf(markup)).toContain(`/runs/${ballot}`)
+    expect(textOf(markup)).toMatch(/behind 1 running and 2 waiting runs/)
+    expect(markup).toContain('key:import/default/&lt;b&gt;')
   })
 })
