@@ -211,9 +211,8 @@ internal static class CustomerBudgetStore
         return $"""
             INSERT INTO coordination.budget (id, tenant, fairness_key, rule, period, period_start, period_end, mode, is_strict, limit_usd, limit_tokens,
               spent_usd, spent_tokens, reserved_usd, reserved_tokens, unknown_calls, revision, changed_at, changed_by)
-            VALUES ({id}, {customer.Tenant}, {customer.Key}, {rule.Id}, {EnumNames.Of(
-                limits.Period!.Value
-            )}, {limits.PeriodStart}, {limits.PeriodEnd},
+            VALUES ({id}, {customer.Tenant}, {customer.Key}, {rule.Id},
+              {EnumNames.Of(limits.Period!.Value)}, {limits.PeriodStart}, {limits.PeriodEnd},
               {EnumNames.Of(limits.Mode)}, {limits.IsStrict}, {limits.LimitUsd}, {limits.LimitTokens},
               0, 0, 0, 0, 0, {now.ToUnixTimeMilliseconds()}, {Sql.Now}, {limits.ChangedBy})
             ON CONFLICT (id) DO NOTHING
