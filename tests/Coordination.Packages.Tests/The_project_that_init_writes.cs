@@ -1,6 +1,7 @@
 namespace Coordination.Packages.Tests;
 
 /// <summary>The project in C#. Gateway.Tests has those of the SDKs.</summary>
+[Trait("tier", "wide")]
 public sealed class The_project_that_init_writes(Feed feed)
 {
     private static string Tool =>

@@ -14,7 +14,8 @@ internal sealed class ToolConversations(
     RunClient runs,
     IUnitOfWorkFactory units,
     RunWatch watch,
-    WaitLimit waits
+    WaitLimit waits,
+    ReleaseDefaults? defaults = null
 )
 {
     /// <summary>A stored key has 200 characters, including the prefix.</summary>
@@ -163,7 +164,10 @@ internal sealed class ToolConversations(
             Labels = labels,
             // A shared key lets every caller read the conversation, so a viewer without the payload role must not learn it.
             Title = conversation.Tool.SharedKeys ? messageId : $"{conversation.Key} / {messageId}",
+            FairnessKey = conversation.Tool.FairnessKeyOf(caller, labels),
+            Priority = conversation.Tool.Priority,
             HasDefaultLimits = true,
+            DefaultsOfLimits = defaults,
         };
         try
         {

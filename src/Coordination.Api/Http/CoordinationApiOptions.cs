@@ -33,8 +33,14 @@ public sealed class CoordinationApiOptions
     /// <summary>How many streams may be open at the same time in this process. 1 to 10,000.</summary>
     public int MaxStreams { get; set; } = 1_000;
 
-    /// <summary>How many of the waiting requests, and how many of the streams, one caller may have. 1 to 10,000.</summary>
-    public int MaxPerCaller { get; set; } = 100;
+    /// <summary>How many of the waiting requests, and how many of the streams, one caller may have. 1 to 10,000. Unless you set it, the defaults 0.7 allow 250.</summary>
+    public int MaxPerCaller
+    {
+        get => MaxPerCallerUnder(ReleaseDefaults.Original);
+        set => ChosenMaxPerCaller = value;
+    }
+
+    private int? ChosenMaxPerCaller { get; set; }
 
     /// <summary>Entries in the form that the file has.</summary>
     internal List<JsonElement> Entries { get; } = [];
@@ -60,6 +66,8 @@ public sealed class CoordinationApiOptions
         Entries.Add(served.EntryOf(agent));
         return this;
     }
+
+    internal int MaxPerCallerUnder(ReleaseDefaults defaults) => ChosenMaxPerCaller ?? (defaults.ServesCrowds ? 250 : 100);
 
     /// <summary>Returns the entries of the file and of the code, and all faults. Each fault begins with the name of an option.</summary>
     internal (IReadOnlyList<ServedTool> Tools, IReadOnlyList<string> Faults) Read()

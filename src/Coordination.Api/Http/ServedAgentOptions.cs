@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
+using Coordination.Workers;
 
 namespace Coordination.Api;
 
@@ -15,6 +16,12 @@ public sealed class ServedAgentOptions
 
     /// <summary>The role that a caller needs. Null admits every user who passes <see cref="CoordinationApiOptions.Policy"/>.</summary>
     public MonitorRole? Role { get; set; }
+
+    /// <summary>Where a run's <see cref="SubmitOptions.FairnessKey"/> comes from: <c>caller</c>, which is the default, <c>tenant</c>, <c>claim:NAME</c> or <c>label:NAME</c>.</summary>
+    public string? FairnessKey { get; set; }
+
+    /// <summary>As <see cref="SubmitOptions.Priority"/>.</summary>
+    public RunPriority? Priority { get; set; }
 
     /// <summary>Prefixes of the ids of the questions that a caller may answer in its own runs. An approver may answer all of an agent's questions.</summary>
     public IList<string> CallerAnswers { get; } = [];
@@ -85,6 +92,8 @@ public sealed class ServedAgentOptions
                 agent.AgentType,
                 contract = agent.Name,
                 role = Role is { } role ? MonitorRoles.NameOf(role) : ToolEntry.AnyCaller,
+                FairnessKey,
+                priority = Priority is { } priority ? EnumNames.Of(priority) : null,
                 CallerAnswers,
                 CallerApprovals,
                 CallerBallots,

@@ -36,8 +36,8 @@ public static class CoordinationApiExtensions
 
         services.AddToolRunReads().AddSingleton(options).AddSingleton<ApiGate>();
         services.AddSingleton(all => new ToolCatalog(tools, all.GetRequiredService<Reads>()));
-        services.AddSingleton(new WaitLimit(options.MaxWaitingRequests, options.MaxPerCaller));
-        services.AddSingleton(new StreamLimit(options.MaxStreams, options.MaxPerCaller));
+        services.AddSingleton(all => new WaitLimit(options.MaxWaitingRequests, options.MaxPerCallerUnder(ProgramDefaults.Of(all))));
+        services.AddSingleton(all => new StreamLimit(options.MaxStreams, options.MaxPerCallerUnder(ProgramDefaults.Of(all))));
         services.AddSingleton<ToolRuns>().AddSingleton<ToolConversations>().AddSingleton<ToolSchedules>().AddSingleton<RequestKeys>();
         services.AddSingleton<RunRoutes>().AddSingleton<ConversationRoutes>().AddSingleton<ScheduleRoutes>().AddSingleton<ApiRoutes>();
         // The default mapping checks this too, but only after agents have started.

@@ -23,6 +23,16 @@ internal abstract class RequestLimit(int total, int perCaller)
         }
     }
 
+    /// <summary>Returns the bound that has refused a caller, and says which of two settings raises it.</summary>
+    protected (int Max, string Advice) BoundOf(Caller caller, string totalSetting, string callerSetting)
+    {
+        lock (gate)
+        {
+            var isTotal = total - open < perCaller - byCaller.GetValueOrDefault(caller.Requester);
+            return (isTotal ? total : perCaller, $"An operator can raise the setting {(isTotal ? totalSetting : callerSetting)}.");
+        }
+    }
+
     private void Release(string requester, int weight)
     {
         lock (gate)
@@ -42,7 +52,18 @@ internal abstract class RequestLimit(int total, int perCaller)
 }
 
 /// <summary>Bounds the requests that wait for a run.</summary>
-internal sealed class WaitLimit(int total, int perCaller) : RequestLimit(total, perCaller);
+internal sealed class WaitLimit(int total, int perCaller) : RequestLimit(total, perCaller)
+{
+    /// <summary>The names of the settings for the process and for each caller.</summary>
+    public (string Total, string PerCaller) Settings { get; init; } =
+        (nameof(CoordinationApiOptions.MaxWaitingRequests), nameof(CoordinationApiOptions.MaxPerCaller));
+
+    public ToolRefusal Refusal(Caller caller, string consequence)
+    {
+        var (max, advice) = BoundOf(caller, Settings.Total, Settings.PerCaller);
+        return new(RefusalCode.Busy, $"The server is busy with {max} waiting calls. {consequence} {advice}");
+    }
+}
 
 /// <summary>Bounds the bytes of the bodies that are being received.</summary>
 internal sealed class UploadLimit() : RequestLimit(total: 64 * 1024 * 1024, perCaller: 16 * 1024 * 1024);

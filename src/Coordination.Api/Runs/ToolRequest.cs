@@ -17,6 +17,9 @@ internal sealed record ToolRequest(string? Key, JsonElement Input)
     /// <summary>Who sends it. That is no part of what a repeated request must match.</summary>
     public Contracts.V1.RunCaller? Identity { get; init; }
 
+    /// <summary>What the entry gives the run. That is no part of what a repeated request must match.</summary>
+    public (string? FairnessKey, Workers.RunPriority? Priority) Scheduling { get; init; }
+
     /// <summary>In MCP, the key is one of the arguments. An agent whose input has such a member gets this value.</summary>
     public JsonElement? InputWithKey { get; init; }
 

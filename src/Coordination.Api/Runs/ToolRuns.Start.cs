@@ -57,10 +57,7 @@ internal sealed partial class ToolRuns
         if (run is null)
         {
             if (isBusy)
-                throw new ToolRefusal(
-                    RefusalCode.Busy,
-                    $"The server is busy with {waits.Max} waiting calls. This call started nothing; try again later."
-                );
+                throw waits.Refusal(caller, "This call started nothing; try again later.");
             var resolved = await catalog.ResolveAsync(tool, cancellationToken);
             var plan = resolved.PlanFor(resolved.TakesRequestKey ? request.InputWithKey ?? request.Input : request.Input, caller.InputName);
             plan = request.Limits.Lower(plan, reads.HostLimits);
@@ -74,6 +71,7 @@ internal sealed partial class ToolRuns
                     request with
                     {
                         Identity = caller.IdentityFor(tool),
+                        Scheduling = (tool.FairnessKeyOf(caller, request.Labels), tool.Priority),
                     },
                     entry,
                     revision.RejectedAt,
@@ -125,7 +123,10 @@ internal sealed partial class ToolRuns
             Title = request.Title,
             Labels = request.Labels,
             StartAt = request.StartAt,
+            FairnessKey = request.Scheduling.FairnessKey,
+            Priority = request.Scheduling.Priority,
             HasDefaultLimits = !caller.IsMcp,
+            DefaultsOfLimits = defaults,
         };
         try
         {

@@ -16,7 +16,8 @@ internal sealed partial class ToolRuns(
     IUnitOfWorkFactory units,
     TimeProvider time,
     RunWatch watch,
-    WaitLimit waits
+    WaitLimit waits,
+    ReleaseDefaults? defaults = null
 )
 {
     private static readonly TimeSpan QuestionPollInterval = TimeSpan.FromSeconds(1);
@@ -47,9 +48,7 @@ internal sealed partial class ToolRuns(
     }
 
     /// <summary>Counts a request that waits without a limit. Dispose the result at its end.</summary>
-    public IDisposable TakeWaitSlot(Caller caller) =>
-        waits.TryTake(caller)
-        ?? throw new ToolRefusal(RefusalCode.Busy, $"The server is busy with {waits.Max} waiting calls. Try again later.");
+    public IDisposable TakeWaitSlot(Caller caller) => waits.TryTake(caller) ?? throw waits.Refusal(caller, "Try again later.");
 
     /// <summary>As <see cref="StateAsync"/>, for a request that has its slot. It also returns whether the server is shutting down.</summary>
     public async Task<(ToolRun Run, bool IsStopping)> StateWithSlotAsync(

@@ -49,7 +49,13 @@ internal sealed class ToolSchedules(ToolCatalog catalog, ToolRuns runs, ToolRunR
         {
             Name = schedule.Tool.Name,
         };
-        var defined = Valid(() => Schedule.Define(schedule.Name, plan, options with { Tenant = schedule.Tenant }));
+        options = options with
+        {
+            Tenant = schedule.Tenant,
+            FairnessKey = schedule.Tool.FairnessKey?.KeyOf(schedule.Caller, labels: null),
+            Priority = schedule.Tool.Priority,
+        };
+        var defined = Valid(() => Schedule.Define(schedule.Name, plan, options));
         await TranslatedAsync(service.PutAsync(schedule.Caller.Viewer, defined, reason: null, cancellationToken));
         return await GetAsync(schedule, cancellationToken);
     }

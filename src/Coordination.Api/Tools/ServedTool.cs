@@ -19,6 +19,11 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
     /// <summary>The role that a caller needs. Null admits every authenticated caller.</summary>
     public MonitorRole? Role { get; init; }
 
+    /// <summary>Null if the entry does not say. Each caller then has its own key, and schedules have none.</summary>
+    public FairnessSource? FairnessKey { get; init; }
+
+    public RunPriority? Priority { get; init; }
+
     /// <summary>Prefixes of the ids of the questions that a caller may answer without the role <c>approver</c>.</summary>
     public IReadOnlyList<string> CallerAnswers { get; init; } = [];
 
@@ -60,6 +65,10 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
     public IReadOnlyList<ArgumentBinding> Bindings { get; init; } = [];
 
     public bool Admits(Viewer viewer) => Role is not { } role || viewer.Is(role);
+
+    /// <inheritdoc cref="FairnessSource.KeyOf"/>
+    public string? FairnessKeyOf(Caller caller, IReadOnlyList<KeyValuePair<string, string>>? labels) =>
+        (FairnessKey ?? FairnessSource.Default).KeyOf(caller, labels);
 
     /// <summary>Whether every caller may answer a question. The subject of an approval names its tool.</summary>
     public bool Opens(string questionId, JsonElement? subject) =>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
+using Coordination.Workers;
 
 namespace Coordination.Api;
 
@@ -21,6 +22,8 @@ internal static class ToolEntry
         "role",
         .. EntryPlan.PlanMembers,
         "waitMs",
+        "fairnessKey",
+        "priority",
         "callerAnswers",
         "callerApprovals",
         "callerBallots",
@@ -36,6 +39,11 @@ internal static class ToolEntry
     private static readonly JsonElement NoArguments = ToolJson.Of(new { type = "object", additionalProperties = false });
     private static readonly OrderedDictionary<string, MonitorRole?> Roles = new(
         [.. MonitorRoles.All.Select(role => new KeyValuePair<string, MonitorRole?>(MonitorRoles.NameOf(role), role)), new(AnyCaller, null)],
+        StringComparer.Ordinal
+    );
+
+    private static readonly OrderedDictionary<string, RunPriority?> Priorities = new(
+        Enum.GetValues<RunPriority>().Order().Select(priority => KeyValuePair.Create(EnumNames.Of(priority), (RunPriority?)priority)),
         StringComparer.Ordinal
     );
 
@@ -73,6 +81,8 @@ internal static class ToolEntry
         {
             IsAgent = isAgent,
             Role = role,
+            FairnessKey = FairnessSource.Read(entry, isChat: entry.Json("chat") is not null),
+            Priority = entry.Word("priority", absent: null, Priorities),
             Wait = waitMs is { } milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : null,
             InputSchema = isAgent ? input : input ?? NoArguments,
             OutputSchema = entry.Json("outputSchema"),

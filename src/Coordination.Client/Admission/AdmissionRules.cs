@@ -1,4 +1,5 @@
 using System.Globalization;
+using Coordination.Contracts;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Client;
@@ -18,6 +19,9 @@ internal sealed record AdmissionRequest(SubmitRun Submission, string Tenant, str
 {
     /// <summary>Whether the HTTP API's defaults apply where an operator has set no limit.</summary>
     public bool HasDefaultLimits { get; init; }
+
+    /// <summary>The defaults of the HTTP API's process, on which its default for a caller depends.</summary>
+    public ReleaseDefaults? Defaults { get; init; }
 }
 
 /// <summary>The limits of one name in one scope.</summary>
@@ -35,7 +39,8 @@ internal static class AdmissionRules
     public const int MaxRuns = 100_000;
 
     public static readonly AdmissionLimit AgentDefault = new("api-default:agent", 10_000, null);
-    public static readonly AdmissionLimit CallerDefault = new("api-default:caller", 100, Money.Micro(100m));
+    private static readonly AdmissionLimit OlderCallerDefault = new("api-default:caller", 100, Money.Micro(100m));
+    private static readonly AdmissionLimit NewerCallerDefault = OlderCallerDefault with { MaxRuns = 250 };
 
     /// <summary>Extends the order of <see cref="BoundsOf"/> to the bounds of several submissions: the agent types come last.</summary>
     public static readonly IComparer<AdmissionBound> LockOrder = Comparer<AdmissionBound>.Create(
@@ -44,6 +49,9 @@ internal static class AdmissionRules
                 ? order
                 : string.CompareOrdinal(one.Bucket, other.Bucket)
     );
+
+    public static AdmissionLimit CallerDefault(ReleaseDefaults? defaults) =>
+        defaults?.ServesCrowds is true ? NewerCallerDefault : OlderCallerDefault;
 
     public static string IdOf(AdmissionScope scope, string name) => $"{EnumNames.Of(scope)}:{name}";
 
@@ -60,7 +68,7 @@ internal static class AdmissionRules
         List<AdmissionBound> bounds =
         [
             // A team chooses its requesters' names, so it must not use up the slots of another login's caller.
-            Bound(AdmissionScope.Caller, submission.Requester, CallerDefault, $"{tenant} {login} {submission.Requester}"),
+            Bound(AdmissionScope.Caller, submission.Requester, CallerDefault(request.Defaults), $"{tenant} {login} {submission.Requester}"),
             OfQueue(AdmissionScope.Key),
             .. login is null ? [] : new[] { Bound(AdmissionScope.Team, Team.NameOf(login), byDefault: null) },
             OfQueue(AdmissionScope.Tenant),
@@ -68,7 +76,7 @@ internal static class AdmissionRules
             .. types
                 .Distinct(StringComparer.Ordinal)
                 .Order(StringComparer.Ordinal)
-                .Select(type => Bound(AdmissionScope.Agent, type, AgentDefault)),
+                .Select(type => ForEachTenant(Bound(AdmissionScope.Agent, type, AgentDefault), tenant)),
         ];
         return bounds.FindAll(bound => (bound.Runs ?? bound.Spending) is not null);
 
@@ -103,6 +111,13 @@ internal static class AdmissionRules
     public static AdmissionLimit? ConcurrencyLimit(string id, IReadOnlyList<AdmissionLimit> limits) =>
         Covering(id, limits).FirstOrDefault(limit => limit.AtOnce is not null);
 
+    /// <summary>
+    /// Counts the API's default for an agent type separately for each tenant. The default tenant keeps the agent type's own bucket, so that a limit which
+    /// an operator sets later counts the unfinished runs of an installation without tenants.
+    /// </summary>
+    private static AdmissionBound ForEachTenant(AdmissionBound bound, string tenant) =>
+        bound.Runs == AgentDefault && tenant != Envelope.DefaultTenant ? bound with { Bucket = $"{bound.Bucket} {tenant}" } : bound;
+
     /// <summary>Returns the limits that cover an id such as <c>agent:triage</c>, the most specific first.</summary>
     public static IEnumerable<AdmissionLimit> Covering(string id, IReadOnlyList<AdmissionLimit> limits) =>
         limits
@@ -130,7 +145,8 @@ internal static class AdmissionRules
         var limit = bound.Runs!.MaxRuns!.Value.ToString("N0", CultureInfo.InvariantCulture);
         return new(
             cause,
-            $"{subject} has reached its limit of {limit} unfinished run(s). Nothing was started; send the request again later."
+            $"{subject} has reached its limit of {limit} unfinished run(s). Nothing was started; send the request again later. "
+                + HowToRaise(bound, "--runs N")
         )
         {
             LimitId = bound.Runs.Id,
@@ -141,10 +157,15 @@ internal static class AdmissionRules
         new(
             AdmissionRefusal.CallerSpending,
             $"The caller has spent its limit of {Money.Format(Money.Usd(bound.Spending!.MaxMicroUsd!.Value))} a day. "
-                + "Nothing was started; send the request again after 00:00 UTC."
+                + "Nothing was started; send the request again after 00:00 UTC. "
+                + HowToRaise(bound, "--usd-per-day AMOUNT")
         )
         {
             LimitId = bound.Spending.Id,
             RetryAfter = TimeSpan.FromSeconds(Math.Ceiling((BudgetRules.PeriodAt(BudgetPeriod.Day, now).End - now).TotalSeconds)),
         };
+
+    /// <summary>Leaves out the name, because a host stores a refusal where the erasure of a caller cannot find it.</summary>
+    private static string HowToRaise(AdmissionBound bound, string option) =>
+        $"An operator can raise the limit with `coordination admission set {EnumNames.Of(bound.Scope)} NAME {option}`.";
 }

@@ -15,7 +15,11 @@ internal sealed class SubmissionBuilder(SqlDialect dialect, EnvelopeFactory enve
     /// <summary>Returns null for a child run, which no admission limit covers.</summary>
     public AdmissionRequest? RequestOf(SubmitRun submission, Envelope envelope, SubmitOptions? options) =>
         submission.Parent is null
-            ? new(WithInheritedKey(submission), envelope.Tenant, dialect.TeamLogin) { HasDefaultLimits = options?.HasDefaultLimits is true }
+            ? new(WithInheritedKey(submission), envelope.Tenant, dialect.TeamLogin)
+            {
+                HasDefaultLimits = options?.HasDefaultLimits is true,
+                Defaults = options?.DefaultsOfLimits,
+            }
             : null;
 
     /// <summary>Returns the hash under which a host stores the plan of a submission.</summary>

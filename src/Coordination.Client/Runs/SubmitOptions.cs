@@ -76,4 +76,7 @@ public sealed record SubmitOptions
 
     /// <inheritdoc cref="AdmissionRequest.HasDefaultLimits"/>
     internal bool HasDefaultLimits { get; init; }
+
+    /// <inheritdoc cref="AdmissionRequest.Defaults"/>
+    internal ReleaseDefaults? DefaultsOfLimits { get; init; }
 }

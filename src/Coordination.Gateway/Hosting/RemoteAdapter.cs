@@ -164,7 +164,11 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
             Calls = agent.Member("calls") is { } calls ? RunSettings.CallsOf(calls) : null,
             VotingKey = isVoter ? RemoteVotes.KeyOf(contract.AgentType) : null,
         };
-        options.Concurrency = agent.Count("concurrency") ?? options.Concurrency;
+        if (agent.Count("concurrency") is { } concurrency)
+        {
+            options.Concurrency = concurrency;
+        }
+
         Array.ForEach(agent.Texts("continuesFrom"), options.ContinuesFrom.Add);
         Array.ForEach(agent.Texts("unguarded"), options.Unguarded.Add);
         foreach (var tool in agent.Value("tools").AsMembers())

@@ -19,7 +19,7 @@ internal static class DevSettings
         var file = string.IsNullOrWhiteSpace(database)
             ? Path.GetFullPath(Path.Combine(invocation.Terminal.Folder ?? "", DatabaseFile.OfDev))
             : DatabaseFile.PathOf(database);
-        var (api, problems) = (new ApiSettings(), new List<string>());
+        var (api, problems) = (ApiSettings.For(settings.Configuration.GetSection(SettingNames.Api)), new List<string>());
         if (file is null)
         {
             problems.Add(

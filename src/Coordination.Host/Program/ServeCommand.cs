@@ -55,7 +55,10 @@ internal static class ServeCommand
                 ExitCode.Usage,
                 $"{SettingNames.Database} (--database) must name a SQLite file, such as shop.db. On servers, use `coordination host` and `coordination gateway`."
             );
-        return settings with { DatabaseFile = file, Api = settings.Configuration.GetSection(SettingNames.Api).Get<ApiSettings>() ?? new() };
+        var section = settings.Configuration.GetSection(SettingNames.Api);
+        var api = ApiSettings.For(section);
+        section.Bind(api);
+        return settings with { DatabaseFile = file, Api = api };
     }
 
     private static async Task<int> ServeAsync(Service service, GatewayOptions options, CancellationToken cancellationToken)

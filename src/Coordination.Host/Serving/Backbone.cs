@@ -66,6 +66,10 @@ internal static class Backbone
         services.AddSingleton<EnvelopeFactory>();
         services.AddRunClient();
         services.AddOperations();
+        // The list of limits shows the HTTP API's defaults under the command's settings.
+        services.AddSingleton(all =>
+            ActivatorUtilities.CreateInstance<AdmissionService>(all, settings.Defaults ?? ReleaseDefaults.Original)
+        );
         services.AddErasure();
         services.AddSingleton<RunTreeReads>();
         services.AddSingleton<AgentTypeReads>();

@@ -23,10 +23,19 @@ internal sealed class ApiSettings
     public int MaxStreams { get; set; } = Usual.MaxStreams;
     public int MaxPerCaller { get; set; } = Usual.MaxPerCaller;
 
+    /// <summary>Unless it is set, <see cref="MaxPerCaller"/> depends on the defaults. The binder calls its setter in either case.</summary>
+    private bool HasMaxPerCaller { get; init; }
+
+    /// <summary>Returns the instance to which a section is then bound.</summary>
+    public static ApiSettings For(IConfigurationSection section) =>
+        new() { HasMaxPerCaller = !string.IsNullOrEmpty(section[nameof(MaxPerCaller)]) };
+
     public void ApplyTo(CoordinationApiOptions options)
     {
         options.ToolsFile = ToolsFile;
-        (options.MaxWaitingRequests, options.MaxStreams, options.MaxPerCaller) = (MaxWaitingRequests, MaxStreams, MaxPerCaller);
+        (options.MaxWaitingRequests, options.MaxStreams) = (MaxWaitingRequests, MaxStreams);
+        if (HasMaxPerCaller)
+            options.MaxPerCaller = MaxPerCaller;
         foreach (var origin in (AllowedOrigins ?? "").Split([' ', ','], StringSplitOptions.RemoveEmptyEntries))
             options.AllowedOrigins.Add(origin);
     }

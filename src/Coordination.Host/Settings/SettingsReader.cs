@@ -191,7 +191,7 @@ internal static class SettingsReader
 
     private static ApiSettings? Api(IConfiguration configuration, List<string> problems)
     {
-        var api = new ApiSettings();
+        var api = ApiSettings.For(configuration.GetSection(SettingNames.Api));
         SettingSection.Bind(configuration.GetSection(SettingNames.Api), api, problems);
         return string.IsNullOrWhiteSpace(api.ToolsFile) ? null : api;
     }

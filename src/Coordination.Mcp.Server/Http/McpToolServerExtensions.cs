@@ -33,7 +33,10 @@ public static class McpToolServerExtensions
         {
             // The HTTP API of the same application has other entries and limits.
             var catalog = new ToolCatalog([.. tools.Where(tool => !tool.IsConversation)], all.GetRequiredService<Reads>());
-            var waits = new WaitLimit(options.MaxWaitingCalls, options.MaxWaitingCalls);
+            var waits = new WaitLimit(options.MaxWaitingCalls, options.MaxWaitingCalls)
+            {
+                Settings = (nameof(options.MaxWaitingCalls), nameof(options.MaxWaitingCalls)),
+            };
             return ActivatorUtilities.CreateInstance<McpHandlers>(
                 all,
                 catalog,

@@ -22,7 +22,7 @@ internal sealed record AdmissionCaller(
 );
 
 /// <summary>Finds who uses up the limits, from the slots and the day's spending. A refusal stores no caller, because erasure could not find it.</summary>
-internal sealed class AdmissionCallers(IQueries queries, IReadOnlyList<AdmissionLimit> limits)
+internal sealed class AdmissionCallers(IQueries queries, IReadOnlyList<AdmissionLimit> limits, ReleaseDefaults? defaults = null)
 {
     private const int MaxRows = 5_000;
     private const int MaxPerLimit = 5;
@@ -104,6 +104,8 @@ internal sealed class AdmissionCallers(IQueries queries, IReadOnlyList<Admission
             "caller" => CallerPrefix + requester,
             "key" => Of(AdmissionScope.Key),
             "workflow" => Of(AdmissionScope.Workflow),
+            // The API's default for an agent type has a bucket for each tenant.
+            "agent" => bucket.Split(' ')[0],
             _ => bucket,
         };
 
@@ -116,7 +118,7 @@ internal sealed class AdmissionCallers(IQueries queries, IReadOnlyList<Admission
             .Covering(covered, limits)
             .Concat(
                 covered.StartsWith("agent:", StringComparison.Ordinal) ? [AdmissionRules.AgentDefault]
-                : covered.StartsWith($"{CallerPrefix}http:", StringComparison.Ordinal) ? [AdmissionRules.CallerDefault]
+                : covered.StartsWith($"{CallerPrefix}http:", StringComparison.Ordinal) ? [AdmissionRules.CallerDefault(defaults)]
                 : []
             );
 }

@@ -37,7 +37,14 @@ internal sealed record AdmissionList(
 );
 
 /// <summary>Lists, sets and removes admission limits for an operator.</summary>
-internal sealed class AdmissionService(IUnitOfWorkFactory units, Reads reads, AdmissionClient limits, RunClient runs, AuditTrail audit)
+internal sealed class AdmissionService(
+    IUnitOfWorkFactory units,
+    Reads reads,
+    AdmissionClient limits,
+    RunClient runs,
+    AuditTrail audit,
+    ReleaseDefaults? defaults = null
+)
 {
     /// <exception cref="Refusal">The text names no scope.</exception>
     public static AdmissionScope ScopeOf(string text) =>
@@ -60,7 +67,7 @@ internal sealed class AdmissionService(IUnitOfWorkFactory units, Reads reads, Ad
         var refused = await units.QueryAsync(RecentRefusals.Query, RecentRefusals.Read, cancellationToken);
         var refusals = refused.ToDictionary(one => one.LimitId, one => one.Refusals, StringComparer.Ordinal);
         var stored = await limits.ListAsync(cancellationToken);
-        AdmissionLimit[] all = [.. stored, AdmissionRules.AgentDefault, AdmissionRules.CallerDefault];
+        AdmissionLimit[] all = [.. stored, AdmissionRules.AgentDefault, AdmissionRules.CallerDefault(defaults)];
         return new(
             [
                 .. all.Select(limit => new AdmissionRow(
@@ -71,7 +78,7 @@ internal sealed class AdmissionService(IUnitOfWorkFactory units, Reads reads, Ad
                     limit.AtOnce
                 )),
             ],
-            await new AdmissionCallers(reads, stored).ReadAsync(cancellationToken),
+            await new AdmissionCallers(reads, stored, defaults).ReadAsync(cancellationToken),
             await new QueueReads(reads).LongestAsync(cancellationToken)
         );
     }

@@ -27,6 +27,9 @@ internal static class ProgramDefaults
         return defaults;
     }
 
+    /// <summary>Returns null if nothing has fixed the choice yet.</summary>
+    public static ReleaseDefaults? ChosenIn(IServiceCollection services) => Registered<ReleaseDefaults>(services);
+
     public static ReleaseDefaults Of(IServiceProvider? services) => services?.GetService<ReleaseDefaults>() ?? ReleaseDefaults.Original;
 
     /// <summary>Reads <c>Coordination__Defaults</c>, for a test tool or a client that has no configuration.</summary>

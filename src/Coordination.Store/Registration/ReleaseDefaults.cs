@@ -91,6 +91,7 @@ internal sealed record ReleaseDefaults(string Release)
             ComparesResumedSteps = true,
             OutlinesPrompts = true,
             AnswersMcpWith503 = true,
+            ServesCrowds = true,
             RestoresToolContexts = true,
             RequiresToolScopes = true,
             EndsAtCompensateVerdict = true,
@@ -365,6 +366,9 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether the MCP server's error about an unavailable database has the HTTP status 503. Otherwise it has 200.</summary>
     public bool AnswersMcpWith503 { get; private init; }
+
+    /// <summary>Whether an agent with a contract has 256 slots, and a caller of the HTTP API 250 runs and streams. Otherwise they have 64 and 100.</summary>
+    public bool ServesCrowds { get; private init; }
 
     /// <summary>Returns null if this release does not know them.</summary>
     public static ReleaseDefaults? Find(string release) => All.FirstOrDefault(defaults => defaults.Release == release.Trim());

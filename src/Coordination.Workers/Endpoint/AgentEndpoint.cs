@@ -19,11 +19,10 @@ internal sealed class AgentEndpoint(
     public string Name => Wire.AgentEndpoint(agent.Type);
 
     /// <summary>By default as many deliveries may wait for a slot as there are slots. Inline agents run in the delivery itself.</summary>
-    public int ConcurrentMessageLimit =>
-        agent.Options.Inline ? agent.Options.Concurrency : agent.Options.PrefetchCount ?? agent.Options.Concurrency;
+    public int ConcurrentMessageLimit => agent.Options.Inline ? agent.Slots.Count : agent.Options.PrefetchCount ?? agent.Slots.Count;
 
     public int PrefetchCount =>
-        agent.Options.PrefetchCount ?? Math.Max(agent.Options.Concurrency, units.Dialect.IsEmbedded ? WaitingWhenEmbedded : 0);
+        agent.Options.PrefetchCount ?? Math.Max(agent.Slots.Count, units.Dialect.IsEmbedded ? WaitingWhenEmbedded : 0);
 
     public bool TakesClaims => true;
 

@@ -72,6 +72,11 @@ internal sealed class StepIntake(
             else if (slot is null)
             {
                 logger.StoredForAnyone(agent.Type, step.StepId, step.RunId);
+                if (TurnContract.IsTurn(step.Contract) && agent.Slots.ReportsWaitingTurns(time.GetUtcNow()))
+                {
+                    logger.TurnsWaitForSlots(agent.Type, agent.Slots.Count);
+                }
+
                 if (!agent.Slots.AreRefilled)
                 {
                     ends.Wake();

@@ -107,8 +107,8 @@ internal sealed partial class AgentRegistration : IClaimTaker
         Contract = options.Contract ?? $"{type}.v1";
         Class = agent;
         Adapter = adapter ?? AgentAdapter.For(agent);
-        Slots = new Slots(options.Concurrency);
         Versions = [this];
+        slots = new(() => new Slots(Versions.Min(version => version.Options.Concurrency)));
         ReportedContract = BodyContract.IsId(Contract) ? Contract : null;
     }
 
@@ -116,6 +116,9 @@ internal sealed partial class AgentRegistration : IClaimTaker
     private const int MaxPurpose = 500;
     public const int MaxTools = 100;
     private const int MaxNameOfTool = 100;
+
+    /// <summary>Their number depends on the program's defaults, so they are created at their first use.</summary>
+    private Lazy<Slots> slots;
 
     public string Type { get; }
 
@@ -138,7 +141,7 @@ internal sealed partial class AgentRegistration : IClaimTaker
 
     public bool Votes => Adapter.Votes || Class.IsAssignableTo(typeof(IVoter));
 
-    public Slots Slots { get; private set; }
+    public Slots Slots => slots.Value;
 
     /// <summary>The contract as a reply names it; null if it is no contract id, which a host would refuse.</summary>
     public string? ReportedContract { get; }
@@ -173,7 +176,7 @@ internal sealed partial class AgentRegistration : IClaimTaker
         }
 
         List<AgentRegistration> all = [.. Versions.Append(agent).OrderBy(version => version.Major)];
-        all.ForEach(version => (version.Versions, version.Slots) = (all, Slots));
+        all.ForEach(version => (version.Versions, version.slots) = (all, slots));
     }
 
     /// <summary>Returns the version that the command names, or else the lowest that can execute it.</summary>

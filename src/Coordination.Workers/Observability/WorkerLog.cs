@@ -151,6 +151,13 @@ internal static partial class WorkerLog
     )]
     public static partial void SlotsAreFull(this ILogger logger, string agentType, int slots);
 
+    [LoggerMessage(
+        3049,
+        LogLevel.Warning,
+        "Turns of conversations with agent {AgentType} are waiting, because all its {Slots} slots in this process are occupied. Raise the agent's option Concurrency (concurrency in Python and TypeScript), or add a worker. This is logged at most once a minute"
+    )]
+    public static partial void TurnsWaitForSlots(this ILogger logger, string agentType, int slots);
+
     [LoggerMessage(3021, LogLevel.Warning, "The agent types could not be announced; trying again")]
     public static partial void AnnounceFailed(this ILogger logger, Exception exception);
 

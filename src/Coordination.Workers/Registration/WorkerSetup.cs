@@ -48,6 +48,7 @@ internal sealed class WorkerSetup(IServiceCollection services)
     public bool Admit(AgentRegistration agent)
     {
         agents.Add(agent);
+        agent.Options.DefaultsOfProcess = () => ProgramDefaults.ChosenIn(services);
         Apply(agent);
         return omittedTypes is null;
     }

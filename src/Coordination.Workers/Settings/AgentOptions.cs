@@ -10,13 +10,22 @@ public sealed class AgentOptions
 
     /// <summary>
     /// The number of slots: how many attempts of this type this process executes concurrently, 1 to 1,000. The default is 64 for an agent that is registered by
-    /// a contract, and 8 for one that is registered by name or is <see cref="Inline"/>.
+    /// a contract, or 256 under the defaults 0.7, and 8 for one that is registered by name or is <see cref="Inline"/>.
     /// </summary>
     public int Concurrency
     {
-        get => concurrency ?? (IsTyped && !Inline ? 64 : 8);
+        get =>
+            concurrency
+            ?? (
+                !IsTyped || Inline ? 8
+                : DefaultsOfProcess()?.ServesCrowds is true ? 256
+                : 64
+            );
         set => concurrency = value;
     }
+
+    /// <summary>Returns null until the program has chosen its defaults, which it may do after it has added the agent.</summary>
+    internal Func<ReleaseDefaults?> DefaultsOfProcess { get; set; } = () => null;
 
     /// <summary>Whether the agent is registered by an <see cref="Contracts.AgentContract"/>.</summary>
     internal bool IsTyped { get; init; }

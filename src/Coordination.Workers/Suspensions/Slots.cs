@@ -11,6 +11,7 @@ internal sealed class Slots(int count) : IDisposable
     private readonly Dictionary<string, int> caps = new(StringComparer.Ordinal);
     private int withheld;
     private int replying;
+    private DateTimeOffset turnsReportedAt = DateTimeOffset.MinValue;
 
     public int Count { get; } = count;
 
@@ -50,6 +51,21 @@ internal sealed class Slots(int count) : IDisposable
     public int Hanging => Volatile.Read(ref hanging);
 
     private int hanging;
+
+    /// <summary>Whether the worker should log now that turns wait for a slot, which it does at most once a minute.</summary>
+    public bool ReportsWaitingTurns(DateTimeOffset now)
+    {
+        lock (gate)
+        {
+            if (!AreAllWorking || now - turnsReportedAt < TimeSpan.FromMinutes(1))
+            {
+                return false;
+            }
+
+            turnsReportedAt = now;
+            return true;
+        }
+    }
 
     public void Hang(int change) => Interlocked.Add(ref hanging, change);
 

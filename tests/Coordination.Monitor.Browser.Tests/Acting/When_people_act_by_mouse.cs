@@ -6,6 +6,7 @@ using Microsoft.Playwright;
 namespace Coordination.Monitor.Browser.Tests.Acting;
 
 /// <summary>Everything a person may do, done with the page, and what became of it asked of the API.</summary>
+[Trait("tier", "wide")]
 public sealed class When_people_act_by_mouse(Chromium chromium) : IAsyncLifetime
 {
     private MonitorHost host = null!;
