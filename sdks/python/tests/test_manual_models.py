@@ -400,7 +400,11 @@ async def writer(note: dict, ctx: Context) -> None:
         if part.choices:
             ctx.publish(part.choices[0].delta.content or "")
 
-all_agents = [support, auditor, check, refund, writer]
+@agent("import.v1")
+async def importer(file: dict, ctx: Context) -> None:
+    await ctx.sleep(file["seconds"])
+
+all_agents = [support, auditor, check, refund, writer, importer]
 backends = [Backend("openai", tokens_per_minute=800_000), Backend("bank", max_concurrency=2)]
 serve(all_agents, defaults="0.7", backends=backends)
 """
@@ -443,8 +447,8 @@ def command_output(folder: Path, *arguments: str) -> str:
 def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
     """`coordination serve` with a token, and with the manual's tools file."""
     folder = tmp_path_factory.mktemp("serve")
-    page = (ROOT / "docs/guides/tools-file.md").read_text()
-    entries = json.loads(page.split("```json")[1].split("```")[0])["tools"]
+    pages = [(ROOT / "docs/guides" / name).read_text() for name in ["tools-file.md", "customers.md"]]
+    entries = [entry for page in pages for entry in json.loads(page.split("```json")[1].split("```")[0])["tools"]]
     entries += [{"name": name, "description": name, "agentType": name} for name in ["auditor", "writer"]]
     (folder / "tools.json").write_text(json.dumps({"tools": entries}))
     (folder / "agent.py").write_text(PROGRAM)
@@ -524,6 +528,25 @@ def test_an_entry_runs_a_plan_whose_effect_has_the_limit_of_its_backend(server: 
     # The worker reports a backend after its first call.
     listings = (command_output(server.folder, "backends", "list", "--database", "shop.db", "--json") for _ in range(20))
     assert any('"concurrency": 2' in listed for listed in listings)
+
+
+def test_a_customers_runs_queue_by_its_label_and_do_not_delay_another_customer(server: Server) -> None:
+    command_output(server.folder, "admission", "set", "key", "import/*", "--at-once", "1", "--database", "shop.db")
+
+    async def example(client: Client) -> None:
+        importer, file = "import", {"seconds": 3600}
+        run = await client.start(importer, file, labels={"customer": "acme"})
+        queued = await client.start(importer, {"seconds": 0}, labels={"customer": "acme"})
+        other = await client.start(importer, {"seconds": 0}, labels={"customer": "globex"})
+
+        await other.result()
+        assert [wait.reason for wait in (await queued.state()).waits] == ["concurrency-limit"]
+        await run.cancel()
+        await queued.result()
+        with pytest.raises(ApiError, match="label 'customer'"):
+            await client.start(importer, file)
+
+    server.call(example)
 
 
 def test_a_reader_has_what_an_agent_streams(server: Server) -> None:

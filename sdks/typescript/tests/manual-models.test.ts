@@ -317,6 +317,7 @@ const allAgents = [
     return [ctx.caller.subject, await ctx.ask('confirm', 'Refund?', z.boolean())].join(' ')
   }),
   agent('auditor.v1', {}, async (_, ctx) => (await ctx.budgetLeft()).usd),
+  agent('import.v1', {}, (file, ctx) => ctx.sleep(file.ms)),
   agent('order-check.v1', {}, ({ order }) => ({ account: 'of ' + order })),
   agent('refund.v1', {}, async (order, ctx) => {
     const model = new OpenAI(ctx.model('openai'))
@@ -345,8 +346,8 @@ describe("under `coordination serve`, with a token and the manual's tools file",
   let token: string
 
   beforeAll(async () => {
-    const page = readFileSync(new URL('../../../docs/guides/tools-file.md', import.meta.url), 'utf8')
-    const { tools } = JSON.parse(/```json([^`]*)```/.exec(page)![1]!)
+    const pages = ['tools-file', 'customers'].map(name => readFileSync(new URL(`../../../docs/guides/${name}.md`, import.meta.url), 'utf8'))
+    const tools = pages.flatMap(page => JSON.parse(/```json([^`]*)```/.exec(page)![1]!).tools)
     tools.push(...['auditor', 'writer'].map(name => ({ name, description: name, agentType: name })))
     writeFileSync(join(cwd, 'tools.json'), JSON.stringify({ tools }))
     writeFileSync(join(cwd, 'agent.mjs'), PROGRAM)
@@ -413,6 +414,21 @@ describe("under `coordination serve`, with a token and the manual's tools file",
     // The worker reports a backend after its first call.
     const listed = () => coordination('backends', 'list', '--database', 'shop.db', '--json')
     await expect.poll(listed, { timeout: 30_000 }).toContain('"concurrency": 2')
+  })
+
+  test("a customer's runs queue by its label, and do not delay another customer", async () => {
+    await coordination('admission', 'set', 'key', 'import/*', '--at-once', '1', '--database', 'shop.db')
+    const [client, importer, file] = [new Client(url, { token }), 'import', { ms: 3_600_000 }]
+
+    const run = await client.start(importer, file, { labels: { customer: 'acme' } })
+    const queued = await client.start(importer, { ms: 0 }, { labels: { customer: 'acme' } })
+    const other = await client.start(importer, { ms: 0 }, { labels: { customer: 'globex' } })
+
+    await other.result()
+    expect((await queued.state()).waits).toMatchObject([{ reason: 'concurrency-limit' }])
+    await run.cancel()
+    await queued.result()
+    await expect(client.start(importer, file)).rejects.toMatchObject({ status: 422, code: 'INVALID_INPUT' })
   })
 
   test('a reader has what an agent streams', async () => {

@@ -43,6 +43,14 @@ internal static class Code_of_the_manual
         }
     }
 
+    internal static class Customers
+    {
+        public static async Task ImportAsync(RunClient runs, AgentContract<Uri, bool> importer, Uri file)
+        {
+            await runs.SubmitAsync(importer, file, new SubmitOptions { FairnessKey = "acme", Priority = RunPriority.Low });
+        }
+    }
+
     internal static class Sagas
     {
         public sealed record Trip(string City);
