@@ -81,6 +81,20 @@ public sealed class An_embedded_application
     }
 
     [Fact]
+    public async Task Tells_a_caller_that_its_run_is_queued_and_names_no_limit_and_no_other_run()
+    {
+        await using var app = await Application.WithTokens(_ => { }).StartedAsync();
+        await app
+            .App.Services.GetRequiredService<AdmissionClient>()
+            .SetAsync(AdmissionScope.Workflow, "clerk", new() { AtOnce = 1 }, "test");
+        (await app.As("ann").PostAsync("agents/clerk/runs", Listen)).ShouldHave(202);
+
+        var queued = (await app.As("bob").PostAsync("agents/clerk/runs", Listen)).ShouldHave(202);
+
+        queued["waits"].ShouldBe("""[{"reason":"concurrency-limit","text":"a place under a concurrency limit","held":false}]""");
+    }
+
+    [Fact]
     public void Learns_every_fault_of_its_options()
     {
         var refusal = Should.Throw<ArgumentException>(() =>
