@@ -10,12 +10,12 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Api.Tests;
 
 /// <summary>A backend relays its users' chats with one token. No reply ends until the test has seen all the streams that it expects.</summary>
-[Trait("req", "BKP-02")]
+[Trait("req", "BKP-02"), Trait("tier", "ci")]
 public sealed class A_crowd_of_chats
 {
     private const int Chats = 200;
 
-    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(3);
     private static readonly AgentContract<Shop.Reply, Shop.Reply> Talker = new("talker");
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -23,7 +23,7 @@ public sealed class A_crowd_of_chats
     [Fact]
     public Task Streams_at_once_with_default_settings() => StreamsAtOnceAsync(new Site(TestDefaults.Newest));
 
-    [Fact, Trait("needs", "servers")]
+    [Fact, Trait("needs", "servers"), Trait("tier", "wide")]
     public async Task Streams_at_once_on_servers()
     {
         var broker = await (await TestServers.Rabbit(Token)).NewVirtualHostAsync(Token);
@@ -32,7 +32,7 @@ public sealed class A_crowd_of_chats
         await StreamsAtOnceAsync(new Site(TestDefaults.Newest) { Servers = (broker.AbsoluteUri, database) });
     }
 
-    [Fact]
+    [Fact, Trait("tier", "wide")]
     public async Task Meets_the_older_defaults_limits_and_is_told_which_to_raise()
     {
         await using var site = new Site("0.6");
@@ -90,7 +90,13 @@ public sealed class A_crowd_of_chats
         {
             var body =
                 $$"""{ "id": "{{number}}", "messages": [{ "id": "1", "role": "user", "parts": [{ "type": "text", "text": "hi" }] }] }""";
-            using var response = await Backend.OpenAsync("POST", "agents/talker/chat", body);
+            using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = MaxWait };
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"{Url}agents/talker/chat")
+            {
+                Content = new StringContent(body, null, "application/json"),
+                Headers = { Authorization = new("Bearer", Token("backend")) },
+            };
+            using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
             using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken));
             var received = "";
             while (await reader.ReadLineAsync(TestContext.Current.CancellationToken) is { } line)

@@ -71,6 +71,16 @@ public sealed class An_entry_for_many_customers(An_entry_for_many_customers.Site
         ]);
     }
 
+    [Fact]
+    public async Task Says_why_it_has_no_schedules_if_its_key_is_a_label()
+    {
+        var schedule = new { cron = "@daily", input = new { text = "hello" } };
+
+        var refused = await site.As(subject, "operator").SendAsync("PUT", "agents/by-label/schedules/nightly", schedule);
+
+        refused.ShouldBeRefused(422, "INVALID_INPUT")["detail"]!.ShouldContain("a schedule has no labels");
+    }
+
     [Theory]
     [InlineData(""" "fairnessKey": "acme" """, "fairnessKey")]
     [InlineData(""" "fairnessKey": "claim:" """, "fairnessKey")]

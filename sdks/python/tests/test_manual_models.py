@@ -450,6 +450,7 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
     pages = [(ROOT / "docs/guides" / name).read_text() for name in ["tools-file.md", "customers.md"]]
     entries = [entry for page in pages for entry in json.loads(page.split("```json")[1].split("```")[0])["tools"]]
     entries += [{"name": name, "description": name, "agentType": name} for name in ["auditor", "writer"]]
+    entries += [entry | {"name": "import-chat", "conversation": True} for entry in entries if entry["name"] == "import"]
     (folder / "tools.json").write_text(json.dumps({"tools": entries}))
     (folder / "agent.py").write_text(PROGRAM)
     token = json.loads(command_output(folder, "tokens", "add", "shop", "--role", "operator", "--json"))["token"]
@@ -543,6 +544,7 @@ def test_a_customers_runs_queue_by_its_label_and_do_not_delay_another_customer(s
         assert [wait.reason for wait in (await queued.state()).waits] == ["concurrency-limit"]
         await run.cancel()
         await queued.result()
+        await (await client.turn("import-chat", "k", {"seconds": 0}, labels={"customer": "acme"})).result()
         with pytest.raises(ApiError, match="label 'customer'"):
             await client.start(importer, file)
 

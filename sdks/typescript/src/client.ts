@@ -92,11 +92,14 @@ export class Client {
     agent: Entry<Out, Given>,
     conversation: string,
     input: NoInfer<Given>,
-    options: Abortable & { id?: string } = {},
+    options: Abortable & { id?: string; labels?: Readonly<Record<string, string>> } = {},
   ): Promise<RunHandle<Out>> {
-    const { id = crypto.randomUUID(), signal } = known(options, 'id', 'signal')
+    const { id = crypto.randomUUID(), labels, signal } = known(options, 'id', 'labels', 'signal')
     const { path, output } = entryOf(agent)
-    const turn = await this.#api.text(`${path}/conversations/${segment(conversation)}/turns?wait=0`, { body: { id, input }, signal })
+    const turn = await this.#api.text(`${path}/conversations/${segment(conversation)}/turns?wait=0`, {
+      body: { id, input, labels },
+      signal,
+    })
     return this.run(JSON.parse(turn).runId, output)
   }
 

@@ -349,6 +349,7 @@ describe("under `coordination serve`, with a token and the manual's tools file",
     const pages = ['tools-file', 'customers'].map(name => readFileSync(new URL(`../../../docs/guides/${name}.md`, import.meta.url), 'utf8'))
     const tools = pages.flatMap(page => JSON.parse(/```json([^`]*)```/.exec(page)![1]!).tools)
     tools.push(...['auditor', 'writer'].map(name => ({ name, description: name, agentType: name })))
+    tools.push({ ...tools.find(entry => entry.name === 'import'), name: 'import-chat', conversation: true })
     writeFileSync(join(cwd, 'tools.json'), JSON.stringify({ tools }))
     writeFileSync(join(cwd, 'agent.mjs'), PROGRAM)
     token = JSON.parse(await coordination('tokens', 'add', 'shop', '--role', 'operator', '--json')).token
@@ -428,6 +429,7 @@ describe("under `coordination serve`, with a token and the manual's tools file",
     expect((await queued.state()).waits).toMatchObject([{ reason: 'concurrency-limit' }])
     await run.cancel()
     await queued.result()
+    await (await client.turn('import-chat', 'k', { ms: 0 }, { labels: { customer: 'acme' } })).result()
     await expect(client.start(importer, file)).rejects.toMatchObject({ status: 422, code: 'INVALID_INPUT' })
   })
 

@@ -43,6 +43,11 @@ internal sealed class ToolSchedules(ToolCatalog catalog, ToolRuns runs, ToolRunR
         CancellationToken cancellationToken
     )
     {
+        if (schedule.Tool.FairnessKey is { Kind: "label" })
+            throw new ToolRefusal(
+                RefusalCode.InvalidInput,
+                "This agent takes its fairness key from a label, and a schedule has no labels. Schedule an entry with another fairnessKey."
+            );
         var plan = (await catalog.ResolveAsync(schedule.Tool, cancellationToken)).PlanFor(input, schedule.Caller.InputName);
         // The HTTP API finds a run's entry by its name.
         plan = limits.Lower(plan, reads.HostLimits) with

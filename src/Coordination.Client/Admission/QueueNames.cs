@@ -49,6 +49,11 @@ internal static partial class QueueNames
                 + "a / in the workflow as %2F, and a control character likewise. Encode nothing else.";
         }
 
+        if (key is not null && Uri.UnescapeDataString(key).Length > Contracts.Bounds.FairnessKeyLength)
+        {
+            return "A fairness key has at most 100 characters. An entry replaces a longer value by its SHA-256 in hex, so name that.";
+        }
+
         return tenant is null || TenantPrefix().IsMatch(tenant)
             ? null
             : "A tenant's name has up to 64 characters from a-z, 0-9 and '-', and only the last character of the name may be *.";

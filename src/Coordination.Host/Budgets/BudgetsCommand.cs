@@ -105,7 +105,9 @@ internal static class BudgetsCommand
                 var budget = BudgetSummary.Of(stored);
                 output.Show(budget, _ => output.Line(Describe(budget)));
                 if (covered.IsOfCustomers)
-                    output.Note("A new budget counts from zero, and covers only the runs that are accepted from now on.");
+                    output.Note(
+                        "For a customer that had no budget, it counts from zero, and covers only the runs that are accepted from now on."
+                    );
                 if (usd is not null && (await admin.Prices.ListAsync(cancellationToken)).Count == 0)
                     output.Note("The price list is empty. Unless agents set prices in code, run `coordination prices import FILE`.");
                 return ExitCode.Ok;

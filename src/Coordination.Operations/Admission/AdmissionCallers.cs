@@ -31,7 +31,11 @@ internal sealed class AdmissionCallers(IQueries queries, IReadOnlyList<Admission
     /// <summary>Returns the heaviest callers of each limit, those at a full one first.</summary>
     public async Task<IReadOnlyList<AdmissionCaller>> ReadAsync(CancellationToken cancellationToken)
     {
-        IEnumerable<AdmissionCaller?>[] lists = [await ByRunsAsync(cancellationToken), await BySpendingAsync(cancellationToken)];
+        IEnumerable<AdmissionCaller?>[] lists =
+        [
+            await ByRunsAsync(cancellationToken),
+            await BySpendingAsync(await ErasedAsync(cancellationToken), cancellationToken),
+        ];
         return
         [
             .. lists
@@ -70,7 +74,25 @@ internal sealed class AdmissionCallers(IQueries queries, IReadOnlyList<Admission
             cancellationToken
         );
 
-    private Task<IReadOnlyList<AdmissionCaller?>> BySpendingAsync(CancellationToken cancellationToken) =>
+    /// <summary>Returns today's spending of erased runs, which still counts, by tenant and the digest of the caller.</summary>
+    private async Task<Dictionary<(string Tenant, string Digest), long>> ErasedAsync(CancellationToken cancellationToken) =>
+        new(
+            await queries.QueryAsync(
+                $"""
+                SELECT tenant, caller, CAST(sum(usd) AS bigint) AS spent FROM coordination.admission_erased_spend
+                WHERE day > (SELECT {TimeSpan.FromDays(
+                    -1
+                ):fromNow}) GROUP BY tenant, caller ORDER BY spent DESC, 1, 2 LIMIT {MaxRows:literal}
+                """,
+                row => KeyValuePair.Create((row.Text("tenant"), row.Text("caller")), row.Long("spent")),
+                cancellationToken
+            )
+        );
+
+    private Task<IReadOnlyList<AdmissionCaller?>> BySpendingAsync(
+        Dictionary<(string Tenant, string Digest), long> erased,
+        CancellationToken cancellationToken
+    ) =>
         queries.QueryAsync(
             $"""
             SELECT tenant, requester, CAST(sum(usd) AS bigint) AS spent FROM coordination.spend_day
@@ -79,7 +101,8 @@ internal sealed class AdmissionCallers(IQueries queries, IReadOnlyList<Admission
             """,
             row =>
             {
-                var (requester, spent) = (row.Text("requester"), row.Long("spent"));
+                var requester = row.Text("requester");
+                var spent = row.Long("spent") + erased.GetValueOrDefault((row.Text("tenant"), AdmissionRules.DigestOf(requester)));
                 return LimitsOf(CallerPrefix + requester).FirstOrDefault(one => one.MaxMicroUsd is not null) is { } limit
                     ? new AdmissionCaller(
                         limit.Id,

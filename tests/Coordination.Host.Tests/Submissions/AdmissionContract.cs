@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Coordination.Client;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
@@ -234,6 +235,12 @@ public abstract class AdmissionContract(AdmissionSite site)
 
         (result.Runs, result.IsComplete).ShouldBe((1, true));
         (await TryAsync(Runs.SubmitAsync(PlanOf("work"), options, Token))).ShouldBe(AdmissionRefusal.CallerSpending);
+
+        await CompleteAsync(await Runs.SubmitAsync(PlanOf("work", new(Usd: 1)), new() { Requester = options.Requester }, Token));
+        await site.Get<SpendSettler>().SettleAsync(Token);
+        AdmissionLimit limit = new($"caller:{options.Requester}", MaxRuns: null, Money.Micro(100m));
+        var callers = await new AdmissionCallers(new Serving.ViewQueries(site.Get<IUnitOfWorkFactory>()), [limit]).ReadAsync(Token);
+        callers.Where(caller => caller.Limit == limit.Id).Select(caller => (caller.UsdToday, caller.IsFull)).ShouldBe([(101m, true)]);
     }
 
     [Theory, InlineData(true), InlineData(false)]

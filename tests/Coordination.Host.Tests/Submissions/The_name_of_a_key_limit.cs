@@ -6,6 +6,13 @@ namespace Coordination.Host.Tests.Submissions;
 [Trait("req", "BKP-02")]
 public sealed class The_name_of_a_key_limit
 {
+    [Fact]
+    public void Is_refused_if_its_key_is_longer_than_any_run_s()
+    {
+        QueueNames.Fault(AdmissionScope.Key, $"import/default/{new string('k', 100)}").ShouldBeNull();
+        QueueNames.Fault(AdmissionScope.Key, $"import/default/{new string('k', 101)}").ShouldNotBeNull().ShouldContain("SHA-256");
+    }
+
     private static readonly string[] Texts =
     [
         "a",

@@ -1,4 +1,3 @@
-using Coordination.TestHost.Tests.Laws;
 using Coordination.Workers;
 
 namespace Coordination.TestHost.Tests.Budgets;

@@ -116,10 +116,24 @@ class Client:
 
     @overload
     async def turn(
-        self, agent: Agent[In, Out] | Contract[In, Out], conversation: str, input: In, *, id: str | None = None
+        self,
+        agent: Agent[In, Out] | Contract[In, Out],
+        conversation: str,
+        input: In,
+        *,
+        id: str | None = None,
+        labels: Mapping[str, str] | None = None,
     ) -> RunHandle[Out]: ...
     @overload
-    async def turn(self, agent: str, conversation: str, input: object, *, id: str | None = None) -> RunHandle[Any]: ...
+    async def turn(
+        self,
+        agent: str,
+        conversation: str,
+        input: object,
+        *,
+        id: str | None = None,
+        labels: Mapping[str, str] | None = None,
+    ) -> RunHandle[Any]: ...
     async def turn(
         self,
         agent: Agent[Any, Any] | Contract[Any, Any] | str,
@@ -127,10 +141,11 @@ class Client:
         input: object,
         *,
         id: str | None = None,
+        labels: Mapping[str, str] | None = None,
     ) -> RunHandle[Any]:
         """Send a message to a conversation, and return its turn's run. With an id, the call is safe to repeat."""
         path, output = _entry(agent)
-        body = members(id=uuid4().hex if id is None else id, input=dump(input))
+        body = members(id=uuid4().hex if id is None else id, input=dump(input), labels=labels and dict(labels))
         response = await self._api.send("POST", f"{path}/conversations/{segment(conversation)}/turns?wait=0", body)
         return RunHandle(self._api, UUID(response.json()["runId"]), output)
 

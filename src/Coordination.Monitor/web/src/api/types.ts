@@ -1490,6 +1490,14 @@ export interface ReleaseRequest {
   reason: string
 }
 
+/** Removes a budget or a rule. */
+export interface RemoveBudgetRequest {
+  /** Its id. */
+  id: string
+  /** For the audit log: up to 500 characters. */
+  reason: string
+}
+
 export interface RerunLink {
   runId: Guid
   status: string | null
@@ -1789,6 +1797,26 @@ export interface SchemaChange {
 export interface SchemaTexts {
   input: string | null
   output: string | null
+}
+
+/** Creates or replaces a periodic budget, or a rule for many customers. */
+export interface SetBudgetRequest {
+  /** `key`, `tenant`, `agent` or `team`. */
+  scope: string
+  /** A key's name is `TENANT/KEY`. For keys and tenants, a final `*` covers each name with that prefix separately. */
+  name: string
+  /** `hour`, `day` or `month`. */
+  period: string
+  /** The limit in US dollars. */
+  usd?: number | null
+  /** The limit in input and output tokens. */
+  tokens?: number | null
+  /** `hold`, which is the default, `fail` or `warn`. */
+  mode?: string | null
+  /** Charges the most that a call can cost instead of an estimate. */
+  strict?: boolean | null
+  /** For the audit log: up to 500 characters. */
+  reason: string
 }
 
 /** A sum over paid calls. */
