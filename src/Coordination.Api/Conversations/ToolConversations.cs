@@ -164,7 +164,7 @@ internal sealed class ToolConversations(
             Labels = labels,
             // A shared key lets every caller read the conversation, so a viewer without the payload role must not learn it.
             Title = conversation.Tool.SharedKeys ? messageId : $"{conversation.Key} / {messageId}",
-            FairnessKey = conversation.Tool.FairnessKeyOf(caller, labels),
+            FairnessKey = FairnessKeys.Of(conversation.Tool.FairnessKey, caller, labels),
             Priority = conversation.Tool.Priority,
             HasDefaultLimits = true,
             DefaultsOfLimits = defaults,

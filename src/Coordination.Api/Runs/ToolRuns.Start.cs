@@ -71,7 +71,7 @@ internal sealed partial class ToolRuns
                     request with
                     {
                         Identity = caller.IdentityFor(tool),
-                        Scheduling = (tool.FairnessKeyOf(caller, request.Labels), tool.Priority),
+                        Scheduling = (FairnessKeys.Of(tool.FairnessKey, caller, request.Labels), tool.Priority),
                     },
                     entry,
                     revision.RejectedAt,

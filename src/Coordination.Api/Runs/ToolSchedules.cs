@@ -43,7 +43,7 @@ internal sealed class ToolSchedules(ToolCatalog catalog, ToolRuns runs, ToolRunR
         CancellationToken cancellationToken
     )
     {
-        if (schedule.Tool.FairnessKey is { Kind: "label" })
+        if (schedule.Tool.FairnessKey is { Kind: FairnessSource.OfLabel })
             throw new ToolRefusal(
                 RefusalCode.InvalidInput,
                 "This agent takes its fairness key from a label, and a schedule has no labels. Schedule an entry with another fairnessKey."
@@ -57,7 +57,7 @@ internal sealed class ToolSchedules(ToolCatalog catalog, ToolRuns runs, ToolRunR
         options = options with
         {
             Tenant = schedule.Tenant,
-            FairnessKey = schedule.Tool.FairnessKey?.KeyOf(schedule.Caller, labels: null),
+            FairnessKey = schedule.Tool.FairnessKey is { } source ? FairnessKeys.Of(source, schedule.Caller, labels: null) : null,
             Priority = schedule.Tool.Priority,
         };
         var defined = Valid(() => Schedule.Define(schedule.Name, plan, options));

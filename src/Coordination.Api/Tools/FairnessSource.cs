@@ -5,16 +5,12 @@ namespace Coordination.Api;
 /// <param name="Name">The name of the claim or the label.</param>
 internal sealed record FairnessSource(string Kind, string Name = "")
 {
-    /// <summary>The bound of the message <c>run.submit</c>.</summary>
-    private const int MaxKeyLength = 100;
+    public const string OfCaller = "caller";
+    public const string OfTenant = "tenant";
+    public const string OfClaim = "claim";
+    public const string OfLabel = "label";
 
     private const string Member = "fairnessKey";
-    private const string OfCaller = "caller";
-    private const string OfTenant = "tenant";
-    private const string OfClaim = "claim";
-    private const string OfLabel = "label";
-
-    public static FairnessSource Default { get; } = new(OfCaller);
 
     /// <summary>Returns null if the entry names no valid source.</summary>
     public static FairnessSource? Read(StrictObject entry, bool isChat)
@@ -37,29 +33,4 @@ internal sealed record FairnessSource(string Kind, string Name = "")
                 return null;
         }
     }
-
-    /// <summary>Returns the key of a request's run, or null for the empty key that a tenant's runs share.</summary>
-    /// <exception cref="ToolRefusal">The request does not have exactly one value.</exception>
-    public string? KeyOf(Caller caller, IReadOnlyList<KeyValuePair<string, string>>? labels) =>
-        Kind switch
-        {
-            OfTenant => null,
-            OfCaller => Fitted(caller.Requester),
-            OfClaim => Only((caller.User?.Claims ?? []).Where(claim => claim.Type == Name).Select(claim => claim.Value), "Your token"),
-            _ => Only((labels ?? []).Where(label => label.Key == Name).Select(label => label.Value), "The request"),
-        };
-
-    private string Only(IEnumerable<string> values, string holder)
-    {
-        List<string> distinct = [.. values.Where(value => !string.IsNullOrWhiteSpace(value)).Distinct(StringComparer.Ordinal)];
-        return distinct is [var value]
-            ? Fitted(value)
-            : throw new ToolRefusal(
-                RefusalCode.InvalidInput,
-                $"{holder} must have exactly one value of the {Kind} '{Name}', which names the customer, but has {distinct.Count}. Nothing was started."
-            );
-    }
-
-    private static string Fitted(string value) =>
-        value.Length > MaxKeyLength || value.Any(char.IsControl) ? InputIdentity.HashOf(value) : value;
 }

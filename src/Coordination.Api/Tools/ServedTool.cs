@@ -66,10 +66,6 @@ internal sealed record ServedTool(string Name, string Description, RunPlan Plan)
 
     public bool Admits(Viewer viewer) => Role is not { } role || viewer.Is(role);
 
-    /// <inheritdoc cref="FairnessSource.KeyOf"/>
-    public string? FairnessKeyOf(Caller caller, IReadOnlyList<KeyValuePair<string, string>>? labels) =>
-        (FairnessKey ?? FairnessSource.Default).KeyOf(caller, labels);
-
     /// <summary>Whether every caller may answer a question. The subject of an approval names its tool.</summary>
     public bool Opens(string questionId, JsonElement? subject) =>
         CallerAnswers.Any(prefix => questionId.StartsWith(prefix, StringComparison.Ordinal))

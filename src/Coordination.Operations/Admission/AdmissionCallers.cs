@@ -80,9 +80,8 @@ internal sealed class AdmissionCallers(IQueries queries, IReadOnlyList<Admission
             await queries.QueryAsync(
                 $"""
                 SELECT tenant, caller, CAST(sum(usd) AS bigint) AS spent FROM coordination.admission_erased_spend
-                WHERE day > (SELECT {TimeSpan.FromDays(
-                    -1
-                ):fromNow}) GROUP BY tenant, caller ORDER BY spent DESC, 1, 2 LIMIT {MaxRows:literal}
+                WHERE day > (SELECT {TimeSpan.FromDays(-1):fromNow})
+                GROUP BY tenant, caller ORDER BY spent DESC, 1, 2 LIMIT {MaxRows:literal}
                 """,
                 row => KeyValuePair.Create((row.Text("tenant"), row.Text("caller")), row.Long("spent")),
                 cancellationToken

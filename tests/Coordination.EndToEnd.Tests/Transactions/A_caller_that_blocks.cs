@@ -41,6 +41,7 @@ public sealed class A_caller_that_blocks(Shop shop) : IClassFixture<Shop>
             BudgetScope.Agent("shipper"),
             BudgetPeriod.Day,
             AdmissionScope.Caller,
+            new AdmissionLimits { UsdPerDay = 100 },
             StopTarget.Tool("unused"),
             new ScheduleOptions { Cron = "0 0 1 1 *" },
             new Dictionary<string, ModelPrice> { ["model"] = new(1, 1) },

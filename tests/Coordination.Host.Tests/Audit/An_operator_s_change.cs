@@ -111,7 +111,7 @@ public sealed class An_operator_s_change(WatchedInstallation site) : IClassFixtu
             list.GetProperty("limits")
                 .EnumerateArray()
                 .Select(limit => $"{limit.GetProperty("id")} {limit.GetProperty("runs")}")
-                .ShouldBe(["agent:askr 7", "api-default:agent 10000", "api-default:caller 100"]);
+                .ShouldBe(["agent:askr 7", "api-default:agent 10000", "api-default:caller 250"]);
         }
 
         (await PostAsync("set", "agent", -1)).Status.ShouldBe(400);

@@ -410,6 +410,7 @@ public sealed partial class Every_command_and_route(WatchedInstallation site) : 
             "ballots independence",
             "schedules show nightly",
             "backends show openai",
+            "budgets show agent:asker/day",
             "locks show account/1",
             "records show account/2",
             "records history account/2",

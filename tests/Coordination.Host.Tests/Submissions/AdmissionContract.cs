@@ -236,11 +236,11 @@ public abstract class AdmissionContract(AdmissionSite site)
         (result.Runs, result.IsComplete).ShouldBe((1, true));
         (await TryAsync(Runs.SubmitAsync(PlanOf("work"), options, Token))).ShouldBe(AdmissionRefusal.CallerSpending);
 
-        await CompleteAsync(await Runs.SubmitAsync(PlanOf("work", new(Usd: 1)), new() { Requester = options.Requester }, Token));
+        await CompleteAsync(await Runs.SubmitAsync(PlanOf("work", new(Usd: 100)), new() { Requester = options.Requester }, Token));
         await site.Get<SpendSettler>().SettleAsync(Token);
-        AdmissionLimit limit = new($"caller:{options.Requester}", MaxRuns: null, Money.Micro(100m));
+        AdmissionLimit limit = new($"caller:{options.Requester}", MaxRuns: null, Money.Micro(150m));
         var callers = await new AdmissionCallers(new Serving.ViewQueries(site.Get<IUnitOfWorkFactory>()), [limit]).ReadAsync(Token);
-        callers.Where(caller => caller.Limit == limit.Id).Select(caller => (caller.UsdToday, caller.IsFull)).ShouldBe([(101m, true)]);
+        callers.Where(caller => caller.Limit == limit.Id).Select(caller => (caller.UsdToday, caller.IsFull)).ShouldBe([(200m, true)]);
     }
 
     [Theory, InlineData(true), InlineData(false)]
