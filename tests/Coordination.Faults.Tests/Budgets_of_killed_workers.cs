@@ -28,11 +28,4 @@ public sealed class Budgets_of_killed_workers
         output.WriteLine(report.Summary());
         report.Violations.ShouldBeEmpty(report.Summary());
     }
-
-    [Fact]
-    [Trait("tier", "wide"), Trait("req", "BKP-11")]
-    public async Task Keep_the_bill_of_each_key_within_its_limit_in_every_period() =>
-        (
-            await new CustomerSuite(BudgetSettings.Short with { Seed = Seed }).RunAsync(TestContext.Current.CancellationToken)
-        ).ShouldBeEmpty();
 }

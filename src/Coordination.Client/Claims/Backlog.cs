@@ -29,6 +29,8 @@ internal sealed record Backlog(string Table, string Id, string Age, string Index
     /// </summary>
     public string Pick(SqlDialect sql)
     {
+        // SQLite compiles a statement again whenever a bare parameter of LIMIT or OFFSET is bound, and this one takes far longer to compile than to run.
+        var limit = sql.IsSqlite ? "(SELECT @limit)" : "@limit";
         var cursors = sql.IsSqlite ? "json_each(@cursors)" : "json_each_text(CAST(@cursors AS json))";
 
         string First(string column, string within) =>
@@ -55,7 +57,7 @@ internal sealed record Backlog(string Table, string Id, string Age, string Index
         var picked = $"{Id}{Columns}, fairness_key AS turn_key";
         return $"""
             WITH mixed AS MATERIALIZED (SELECT CASE WHEN {Varies("turn_rank || '/' || tenant")} THEN @share ELSE @limit END AS most
-              WHERE {Varies("turn_rank || '/' || tenant || '/' || fairness_key")} AND 1 = (SELECT 1 {ByAge} LIMIT 1 OFFSET @limit)),
+              WHERE {Varies("turn_rank || '/' || tenant || '/' || fairness_key")} AND 1 = (SELECT 1 {ByAge} LIMIT 1 OFFSET {limit})),
             best AS MATERIALIZED (SELECT {First("turn_rank", "")} AS turn_rank FROM mixed WHERE @kind <> {(int)PickKind.Oldest}),
             next_rank AS MATERIALIZED (SELECT CASE WHEN @kind = {(int)PickKind.BestRank} THEN turn_rank
               ELSE COALESCE({RankAfter("CASE WHEN @last_rank > p.turn_rank THEN @last_rank ELSE p.turn_rank END")},
@@ -67,14 +69,14 @@ internal sealed record Backlog(string Table, string Id, string Age, string Index
             ahead AS MATERIALIZED (SELECT row_number() OVER (ORDER BY fairness_key) AS place, rank() OVER (ORDER BY fairness_key) AS lane_start
               FROM (SELECT fairness_key {fromLane} LIMIT COALESCE((SELECT most FROM mixed), 0)) AS following),
             turn AS MATERIALIZED (SELECT {picked} {fromLane}
-              LIMIT COALESCE((SELECT min(place) - 1 FROM ahead WHERE place - lane_start >= @share), (SELECT count(*) FROM ahead))
+              LIMIT (SELECT COALESCE(min(CASE WHEN place - lane_start >= @share THEN place END) - 1, count(*)) FROM ahead)
               {sql.ForUpdateSkipLocked}),
             oldest AS MATERIALIZED (SELECT {picked} {ByAge}
               LIMIT (SELECT CASE WHEN EXISTS (SELECT 1 FROM turn) THEN 0 WHEN EXISTS (SELECT 1 FROM mixed) THEN @share ELSE @limit END) {sql.ForUpdateSkipLocked}),
             available AS MATERIALIZED (
               SELECT *, {(int)Picked.Fairly} AS how FROM turn
               UNION ALL SELECT *, CASE WHEN EXISTS (SELECT 1 FROM mixed) THEN {(int)Picked.ByAge} ELSE {(int)Picked.WithoutTurns} END
-                FROM oldest LIMIT @limit)
+                FROM oldest LIMIT {limit})
             """;
     }
 
