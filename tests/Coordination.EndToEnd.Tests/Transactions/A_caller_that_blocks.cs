@@ -42,6 +42,7 @@ public sealed class A_caller_that_blocks(Shop shop) : IClassFixture<Shop>
             BudgetPeriod.Day,
             AdmissionScope.Caller,
             new AdmissionLimits { UsdPerDay = 100 },
+            CancellationToken.None,
             StopTarget.Tool("unused"),
             new ScheduleOptions { Cron = "0 0 1 1 *" },
             new Dictionary<string, ModelPrice> { ["model"] = new(1, 1) },

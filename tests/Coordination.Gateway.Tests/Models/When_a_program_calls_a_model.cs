@@ -221,6 +221,8 @@ public sealed class When_a_program_calls_a_model(ModelHosts hosts) : IClassFixtu
         );
 
         var (paid, held, other) = (await AskAsync("shop-1"), await AskAsync("shop-1"), await AskAsync("shop-2"));
+        await test.RunToEndAsync(paid, Token);
+        await test.RunToEndAsync(other, Token);
 
         string[] statuses = [await StatusAsync(paid), await StatusAsync(held), await StatusAsync(other)];
         statuses.ShouldBe([RunInfo.Completed, RunInfo.Running, RunInfo.Completed]);

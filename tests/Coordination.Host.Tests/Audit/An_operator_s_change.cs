@@ -106,12 +106,13 @@ public sealed class An_operator_s_change(WatchedInstallation site) : IClassFixtu
         var listed = JsonElement.Parse((await site.SendAsync("GET", "/monitor/api/v1/admission", null)).Body);
 
         var printed = await site.JsonAsync("admission list");
-        foreach (var list in (JsonElement[])[listed, printed])
+        // The default for a caller is that of each process, and only the command has the newest defaults.
+        foreach (var (list, callerDefault) in new[] { (listed, 100), (printed, 250) })
         {
             list.GetProperty("limits")
                 .EnumerateArray()
                 .Select(limit => $"{limit.GetProperty("id")} {limit.GetProperty("runs")}")
-                .ShouldBe(["agent:askr 7", "api-default:agent 10000", "api-default:caller 250"]);
+                .ShouldBe(["agent:askr 7", "api-default:agent 10000", $"api-default:caller {callerDefault}"]);
         }
 
         (await PostAsync("set", "agent", -1)).Status.ShouldBe(400);
