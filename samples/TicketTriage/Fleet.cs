@@ -51,7 +51,7 @@ public static class Fleet
     // Agents that only compute run inside the message's own transaction; the others claim their work and hold nothing while they wait.
     private static void OnlyComputes(AgentOptions agent) => agent.Inline = true;
 
-    // The monitor then shows the whole conversation, not only the model's answers. The default of 64 slots would swamp a local model.
+    // The monitor then shows the whole conversation, not only the model's answers. The default number of slots would swamp a local model.
     private static void AsksModel(AgentOptions agent) => (agent.KeepPrompts, agent.Concurrency) = (true, 8);
 
     // A ledger writes one line at a time, so more slots would only leave more calls unfinished in a crash.

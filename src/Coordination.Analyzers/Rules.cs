@@ -83,7 +83,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor AgentWithoutContract = new(
         "COORD009",
         "An agent is registered by a string",
-        "The compiler cannot check calls of {0}. Declare 'new AgentContract<{1}, {2}>({3})', and pass it to AddAgent and to the callers. It also changes the defaults to strict replay and 64 slots.",
+        "The compiler cannot check calls of {0}. Declare 'new AgentContract<{1}, {2}>({3})', and pass it to AddAgent and to the callers. It also changes the defaults to strict replay and at least 64 slots.",
         Category,
         DiagnosticSeverity.Info,
         isEnabledByDefault: true

@@ -15,7 +15,8 @@ public static class WorkerServiceCollectionExtensions
 {
 #pragma warning disable RS0026 // The overloads differ in their second parameter, which is required.
     /// <summary>
-    /// Registers an agent by its contract, so that this process executes the steps of that contract. The agent gets strict replay and 64 slots by default.
+    /// Registers an agent by its contract, so that this process executes the steps of that contract. By default, the agent gets strict replay and
+    /// 64 slots, or 256 under the defaults 0.7.
     /// Several versions of one agent type may be registered. May be called before or after <c>AddCoordination</c>.
     /// </summary>
     /// <typeparam name="TAgent">Implements <see cref="IAgent{TInput,TOutput}"/> or <see cref="ICompensatingAgent{TInput,TOutput}"/> with the contract's types.</typeparam>
