@@ -9,13 +9,18 @@ namespace Coordination.Api.Tests;
 public sealed class A_generated_client(ChatApplication desk)
 {
     private const string Pydantic = """
-        import json, pydantic
+        import json, pydantic, typing
         class Line(pydantic.BaseModel):
             sku: str
             parts: list["Line"] | None
+        class Added(pydantic.BaseModel):
+            type: typing.Literal["added"]
+        class Removed(pydantic.BaseModel):
+            type: typing.Literal["removed"]
         class Order(pydantic.BaseModel):
             lines: list[Line]
             gift: Line | None
+            changes: list[typing.Annotated[Added | Removed, pydantic.Field(discriminator="type")]] = pydantic.Field(default_factory=list)
         print(json.dumps(Order.model_json_schema()))
         """;
 
@@ -69,6 +74,31 @@ public sealed class A_generated_client(ChatApplication desk)
             "--module",
             "preserve",
             program
+        );
+    }
+
+    [Fact, Trait("req", "CTR-14")]
+    public async Task Is_generated_whichever_keyword_holds_a_reference()
+    {
+        var agents =
+            from seed in Enumerable.Range(0, 100)
+            select new ResolvedTool(new ServedTool($"a{seed}", "Random.", null!), new RandomSchema(seed).Value, null);
+        var document = new ApiDocument(desk.App.Services.GetRequiredService<ApiRoutes>().All).Build("/api/v1", agents);
+        var folder = Directory.CreateDirectory(Path.Combine(ChatPage.Clients, "node_modules", ".generated")).FullName;
+        var (json, types) = (Path.Combine(folder, "random.json"), Path.Combine(folder, "random.ts"));
+        await File.WriteAllTextAsync(json, document.ToJsonString());
+
+        await RunAsync(NodeEnvironment.Current, "node_modules/.bin/openapi-typescript", json, "-o", types);
+        await RunAsync(
+            NodeEnvironment.Current,
+            "node_modules/.bin/tsc",
+            "--strict",
+            "--noEmit",
+            "--target",
+            "es2022",
+            "--module",
+            "preserve",
+            types
         );
     }
 

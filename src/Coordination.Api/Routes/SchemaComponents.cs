@@ -14,17 +14,16 @@ internal static class SchemaComponents
     /// <param name="prefix">What precedes a component's name in a reference.</param>
     public static IEnumerable<(string Name, JsonNode Schema)> Of(JsonElement schema, string name, string prefix)
     {
+        var document = new SchemaDocument(schema);
         var names = new OrderedDictionary<string, string>(StringComparer.Ordinal) { [""] = name };
         for (var next = 0; next < names.Count; next++)
         {
             var (pointer, component) = names.GetAt(next);
-            var part = JsonPointer.Fault(pointer) is null ? JsonPointer.Find(schema, pointer) : null;
-            yield return (component, SchemaCopy.Copy(part ?? default, ReferenceTo, keepsDefinitions: false) ?? new JsonObject());
+            yield return (component, SchemaCopy.Copy(document, pointer, ReferenceTo, keepsDefinitions: false) ?? new JsonObject());
         }
 
-        string? ReferenceTo(string fragment)
+        string? ReferenceTo(string pointer)
         {
-            var pointer = Uri.UnescapeDataString(fragment);
             if (!names.ContainsKey(pointer) && names.Count < MaxComponents)
             {
                 var wanted =

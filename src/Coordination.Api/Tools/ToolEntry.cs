@@ -154,8 +154,5 @@ internal static class ToolEntry
     }
 
     /// <summary>Returns the argument that a pointer reads, or null if it reads all of them.</summary>
-    private static string? ArgumentOf(string pointer) =>
-        pointer.Split('/') is ["", var first, ..]
-            ? first.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal)
-            : null;
+    private static string? ArgumentOf(string pointer) => pointer is ['/', ..] ? JsonPointer.Tokens(pointer)[0] : null;
 }

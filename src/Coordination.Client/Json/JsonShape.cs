@@ -82,26 +82,11 @@ internal static class JsonShape
 
     internal static JsonElement[] Listed(JsonElement value) => value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray()] : [];
 
-    /// <summary>The schema a local reference leads to.</summary>
+    /// <summary>Follows references that are pointers. Any other leads to an undefined schema, which allows everything.</summary>
     internal static JsonElement Resolved(JsonElement root, JsonElement schema)
     {
-        for (
-            var hops = 0;
-            hops < Deepest
-                && schema.ValueKind == JsonValueKind.Object
-                && schema.TryGetProperty("$ref", out var to)
-                && to.ValueKind == JsonValueKind.String;
-            hops++
-        )
-        {
-            var at = root;
-            foreach (var part in (to.GetString() ?? "").TrimStart('#').Split('/', StringSplitOptions.RemoveEmptyEntries))
-            {
-                if (at.ValueKind != JsonValueKind.Object || !at.TryGetProperty(part.Replace("~1", "/").Replace("~0", "~"), out at))
-                    return default;
-            }
-            schema = at;
-        }
+        for (var hops = 0; hops < Deepest && schema.At("$ref").AsString() is { } reference; hops++)
+            schema = SchemaDocument.PointerIn(root, reference) is { } pointer ? JsonPointer.Find(root, pointer)!.Value : default;
         return schema;
     }
 

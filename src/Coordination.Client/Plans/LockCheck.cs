@@ -105,10 +105,7 @@ internal sealed class LockCheck(LockScope? outer, string? submitter, IEnumerable
     }
 
     private static bool IsFromEarlierStep(PlanStep step, string pointer) =>
-        step.InputFrom?.ContainsKey(
-            pointer.Split('/')[1].Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal)
-        )
-            is true;
+        step.InputFrom?.ContainsKey(JsonPointer.Tokens(pointer)[0]) is true;
 
     /// <summary>Returns the teams that must have been granted a name: the submitter and the owners of the agent types. A removed submitter has no names.</summary>
     private List<Team> Teams(params string?[] agentTypes)

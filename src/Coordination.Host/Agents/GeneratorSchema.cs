@@ -8,19 +8,15 @@ namespace Coordination.Host.Agents;
 /// Rewrites a contract's schemas for code generators, which need named definitions instead of references to paths. Objects become open, because
 /// an output may gain members. Roots and list items lose the <c>null</c> that .NET allows wherever it cannot see an annotation.
 /// </summary>
-internal sealed class GeneratorSchema
+internal sealed class GeneratorSchema(SchemaDocument document, JsonObject definitions, Dictionary<string, string> namesByShape)
 {
-    private static readonly string[] Subschemas = ["items", "additionalProperties"];
-    private static readonly string[] Alternatives = ["anyOf", "oneOf", "allOf", "prefixItems"];
     private static readonly string[] OfTheUse = ["description", "default"];
 
-    private readonly JsonObject definitions = [];
-    private readonly Dictionary<JsonNode, string> names = new(ReferenceEqualityComparer.Instance);
-    private readonly Dictionary<string, string> namesByShape = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> namesByPointer = new(StringComparer.Ordinal);
 
     public static JsonObject Of(ExportedContract contract)
     {
-        var form = new GeneratorSchema();
+        var (definitions, namesByShape) = (new JsonObject(), new Dictionary<string, string>(StringComparer.Ordinal));
         var name = Identifier(contract.Name);
         return new JsonObject
         {
@@ -29,42 +25,47 @@ internal sealed class GeneratorSchema
             ["type"] = "object",
             ["properties"] = new JsonObject
             {
-                ["input"] = form.Use(JsonSerializer.SerializeToNode(contract.TitledInput), $"{name}Input", keepsNull: false),
-                ["output"] = form.Use(JsonSerializer.SerializeToNode(contract.TitledOutput), $"{name}Output", keepsNull: false),
+                ["input"] = Side(contract.TitledInput, "Input"),
+                ["output"] = Side(contract.TitledOutput, "Output"),
             },
             ["required"] = new JsonArray("input", "output"),
-            ["$defs"] = form.definitions,
+            ["$defs"] = definitions,
         };
+
+        JsonNode Side(JsonElement? schema, string side) =>
+            new GeneratorSchema(new(schema ?? default), definitions, namesByShape).Use("", name + side, keepsNull: false);
     }
 
     /// <summary>Returns what stands in the place of a schema: a reference for an object's type, and otherwise a rewritten copy.</summary>
-    private JsonNode Use(JsonNode? node, string name, bool keepsNull)
+    private JsonNode Use(string pointer, string name, bool keepsNull)
     {
-        if (node is not JsonObject schema)
-            return node?.DeepClone() ?? new JsonObject();
-        var target = Resolve(schema);
-        if (target == schema && !schema.ContainsKey("properties"))
-            return Rewrite(schema, name, keepsNull);
+        var (schema, target) = (document.At(pointer), Resolve(pointer));
+        if (schema.ValueKind != JsonValueKind.Object)
+            return schema.ValueKind is JsonValueKind.True or JsonValueKind.False ? schema.GetBoolean() : new JsonObject();
+        if (target == pointer && !schema.TryGetProperty("properties", out _))
+            return Rewrite(pointer, name, keepsNull);
 
-        var use = new JsonObject { ["$ref"] = $"#/$defs/{Define(target, name)}" };
+        var use = new JsonObject { ["$ref"] = ReferenceTo(target, name) };
         if (keepsNull && TypesOf(target).Contains("null"))
             use = new JsonObject { ["anyOf"] = new JsonArray(use, new JsonObject { ["type"] = "null" }) };
-        foreach (var keyword in OfTheUse.Where(schema.ContainsKey))
-            use[keyword] = schema[keyword]?.DeepClone();
+        foreach (var member in schema.EnumerateObject().Where(member => OfTheUse.Contains(member.Name)))
+            use[member.Name] = JsonSerializer.SerializeToNode(member.Value);
         return use;
     }
 
+    private string? ReferenceTo(string pointer, string name) =>
+        document.At(pointer).ValueKind == JsonValueKind.Object ? $"#/$defs/{Define(pointer, name)}" : null;
+
     /// <summary>.NET repeats a type's schema for each member of that type. Those with one title and the same members share a definition.</summary>
-    private string Define(JsonObject schema, string fallback)
+    private string Define(string pointer, string fallback)
     {
-        if (names.TryGetValue(schema, out var known))
+        if (namesByPointer.TryGetValue(pointer, out var known))
             return known;
-        var title = TextOf(schema["title"]);
+        var title = document.At(pointer).At("title").AsString();
         var members =
-            (schema["properties"] as JsonObject)?.Select(member =>
-                $"{member.Key}:{(member.Value is JsonObject one ? Resolve(one)["type"] : null)}"
-            )
-            ?? [];
+            from member in document.At(pointer).At("properties").AsMembers()
+            let target = Resolve(JsonPointer.Append($"{pointer}/properties", member.Name))
+            select $"{member.Name}:{document.At(target).At("type").AsString()}{string.Join(',', TypesOf(target))}";
         var shape = $"{title} {string.Join(' ', members)}";
         if (title is not null && namesByShape.TryGetValue(shape, out known))
             return known;
@@ -74,59 +75,45 @@ internal sealed class GeneratorSchema
         for (var number = 2; definitions.ContainsKey(name); number++)
             name = $"{stem}{number}";
         // The name is taken first, because the type may contain itself.
-        (names[schema], namesByShape[shape], definitions[name]) = (name, name, null);
-        var definition = Rewrite(schema, name, keepsNull: false);
+        (namesByPointer[pointer], namesByShape[shape], definitions[name]) = (name, name, null);
+        var definition = Rewrite(pointer, name, keepsNull: false);
         definition.Remove("default");
         definition["title"] = name;
         definitions[name] = definition;
         return name;
     }
 
-    private JsonObject Rewrite(JsonObject schema, string name, bool keepsNull)
+    private JsonObject Rewrite(string pointer, string name, bool keepsNull)
     {
-        var copy = new JsonObject();
-        foreach (var (keyword, value) in schema.Where(member => !IsDropped(member.Key, member.Value)))
-        {
-            copy[keyword] = value switch
-            {
-                JsonObject members when keyword == "properties" => new JsonObject(
-                    members.Select(one =>
-                        KeyValuePair.Create(one.Key, (JsonNode?)Use(one.Value, name + Identifier(one.Key), keepsNull: true))
-                    )
-                ),
-                JsonObject when Subschemas.Contains(keyword) => Use(value, $"{name}Item", keepsNull: false),
-                JsonArray cases when Alternatives.Contains(keyword) => new JsonArray([
-                    .. cases.Select(one => Use(one, $"{name}Case", keepsNull: true)),
-                ]),
-                _ => value?.DeepClone(),
-            };
-        }
-
+        var copy = document.Copy(pointer, Subschema, Keeps)!.AsObject();
+        SchemaReferences.Rewrite(document, pointer, copy, target => ReferenceTo(target, $"{name}Case"));
         // A number or a boolean allows null only if its type was declared so.
-        if (!keepsNull && TypesOf(schema) is [var type and ("object" or "array" or "string"), "null"])
+        if (!keepsNull && TypesOf(pointer) is [var type and ("object" or "array" or "string"), "null"])
             copy["type"] = type;
         return copy;
+
+        JsonNode Subschema(string keyword, string place) =>
+            keyword switch
+            {
+                "properties" => Use(place, name + Identifier(JsonPointer.Tokens(place)[^1]), keepsNull: true),
+                "items" or "additionalProperties" => Use(place, $"{name}Item", keepsNull: false),
+                _ => Use(place, $"{name}Case", keepsNull: true),
+            };
+
+        bool Keeps(string keyword) =>
+            !SchemaKeywords.Definitions.Contains(keyword)
+            && (keyword != "additionalProperties" || document.At(pointer).At(keyword).ValueKind == JsonValueKind.Object);
     }
 
-    private static bool IsDropped(string keyword, JsonNode? value) =>
-        keyword is "$defs" or "definitions" or "$schema" || (keyword == "additionalProperties" && value is not JsonObject);
+    /// <summary>Follows a reference. Returns the pointer itself if it has none that leads to an object.</summary>
+    private string Resolve(string pointer) =>
+        document.TargetOf(pointer) is { } target
+        && document.EndOf(target) is not null
+        && document.At(target).ValueKind == JsonValueKind.Object
+            ? target
+            : pointer;
 
-    /// <summary>Follows a reference within the schema. Returns the schema itself if it has none that can be followed.</summary>
-    private static JsonObject Resolve(JsonObject schema)
-    {
-        if (TextOf(schema["$ref"])?.Split('/') is not ["#", .. var steps])
-            return schema;
-        var node = schema.Root;
-        foreach (
-            var step in steps.Select(step => step.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal))
-        )
-            node = node is JsonArray list ? list.Where((_, index) => $"{index}" == step).FirstOrDefault() : (node as JsonObject)?[step];
-        return node as JsonObject ?? schema;
-    }
-
-    private static string?[] TypesOf(JsonObject schema) => schema["type"] is JsonArray types ? [.. types.Select(TextOf)] : [];
-
-    private static string? TextOf(JsonNode? node) => node is JsonValue value && value.TryGetValue<string>(out var text) ? text : null;
+    private string?[] TypesOf(string pointer) => [.. document.At(pointer).At("type").AsItems().Select(type => type.AsString())];
 
     /// <summary>Turns <c>claim-check.v1</c> into <c>ClaimCheckV1</c>.</summary>
     private static string Identifier(string text) =>

@@ -15,8 +15,9 @@ internal sealed class SchemaReader(JsonElement root, bool isOutput, List<Loss> l
 {
     private const int MaxDepth = 200;
     private const int MaxSchemas = 20_000;
-    private static readonly string[] Unsupported = ["allOf", "not", "if", "dependentSchemas", "$dynamicRef"];
+    private static readonly string[] Unsupported = ["allOf", "not", "if", "dependentSchemas"];
 
+    private readonly SchemaDocument document = new(root);
     private readonly Dictionary<string, Definition> definitions = new(StringComparer.Ordinal);
     private int count;
 
@@ -24,7 +25,9 @@ internal sealed class SchemaReader(JsonElement root, bool isOutput, List<Loss> l
     /// <exception cref="ArgumentException">The schema is malformed.</exception>
     /// <exception cref="InvalidOperationException">The schema is too large.</exception>
     public Shape Read(string path, string name) =>
-        Read(new Place("", path, name)) is var shape && root.Value("type").ValueKind == JsonValueKind.Array && shape.Core is Named
+        Read(new Place("", path, name)) is var shape
+        && document.At("").Value("type").ValueKind == JsonValueKind.Array
+        && shape.Core is Named
             ? shape.WithoutNull()
             : shape;
 
@@ -44,7 +47,7 @@ internal sealed class SchemaReader(JsonElement root, bool isOutput, List<Loss> l
 
     private Shape ReadNew(JsonElement schema, Place place)
     {
-        if (schema.TextOrNull("$ref") is { } reference)
+        if (SchemaDocument.ReferenceOf(schema) is { } reference)
             return Follow(reference, place);
         if (schema.Items("allOf").Count == 1 && schema.Member("properties") is null)
             return Read(place.Inside("allOf", "0"));
@@ -70,13 +73,10 @@ internal sealed class SchemaReader(JsonElement root, bool isOutput, List<Loss> l
 
     private Shape Follow(string reference, Place place)
     {
-        var pointer = reference is ['#', .. var rest] && JsonPointer.Fault(rest) is null ? rest : null;
-        // Some writers encode the pointer as a URI, and some do not.
-        if (pointer is not null && JsonPointer.Find(root, pointer) is null)
-            pointer = Uri.UnescapeDataString(pointer);
-        if (pointer is null || JsonPointer.Find(root, pointer) is not { } schema)
+        if (document.Resolve(place.Pointer, reference) is not { } pointer)
             return Lose(place, "refers to a schema that the contract does not contain");
 
+        var schema = document.At(pointer);
         var target = place with { Pointer = pointer, Depth = place.Depth + 1, Followed = place.Followed.Add(pointer), IsReferenced = true };
         if (!place.Followed.Contains(pointer) || definitions.ContainsKey(pointer))
             return Read(target);
@@ -206,7 +206,7 @@ internal sealed class SchemaReader(JsonElement root, bool isOutput, List<Loss> l
         return Shape.Any;
     }
 
-    private JsonElement At(Place place) => JsonPointer.Find(root, place.Pointer)!.Value;
+    private JsonElement At(Place place) => document.At(place.Pointer);
 
     private static string? UnionKeyword(JsonElement schema) =>
         schema.Member("anyOf") is not null ? "anyOf"

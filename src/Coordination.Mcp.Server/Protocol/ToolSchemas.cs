@@ -15,7 +15,8 @@ internal static class ToolSchemas
         var schema = tool.Input ?? default;
         // The root gains a member and loses "null", so recursive references must lead to an unchanged copy.
         var refers = false;
-        var root = SchemaCopy.Rebased(JsonShape.Resolved(schema, schema), $"#/$defs/{Original}", ref refers) as JsonObject ?? [];
+        var root =
+            SchemaCopy.Rebased(schema, $"#/$defs/{Original}", ref refers, new SchemaDocument(schema).EndOf("") ?? "") as JsonObject ?? [];
         if (refers)
         {
             root.Remove("definitions");

@@ -58,8 +58,7 @@ internal static class StructuredOutput<T>
 
     private static JsonElement Wrapped(JsonElement schema)
     {
-        var value = JsonSerializer.SerializeToNode(schema);
-        MoveReferences(value);
+        var value = Moved(new SchemaDocument(schema), "");
         return JsonSerializer.SerializeToElement(
             new JsonObject
             {
@@ -73,21 +72,14 @@ internal static class StructuredOutput<T>
     }
 
     /// <summary>A reference is a path from the root, and the root has moved.</summary>
-    private static void MoveReferences(JsonNode? node)
+    private static JsonNode? Moved(SchemaDocument document, string pointer)
     {
-        if (
-            node is JsonObject schema
-            && schema["$ref"] is JsonValue reference
-            && reference.TryGetValue(out string? path)
-            && path.StartsWith('#')
-        )
+        var copy = document.Copy(pointer, (_, subschema) => Moved(document, subschema));
+        if (document.At(pointer).At("$ref").AsString() is ['#', .. var path])
         {
-            schema["$ref"] = $"#/properties/{Wrapper}{path[1..]}";
+            copy!["$ref"] = $"#/properties/{Wrapper}{path}";
         }
 
-        foreach (var child in node is JsonObject members ? members.Select(member => member.Value) : node as JsonArray ?? [])
-        {
-            MoveReferences(child);
-        }
+        return copy;
     }
 }
