@@ -17,6 +17,7 @@ CREATE TABLE coordination.conversation (
     active_at timestamp with time zone NOT NULL,
     budget text,
     late_notes text,
+    keeps_messages boolean NOT NULL DEFAULT false,
     CONSTRAINT conversation_pkey PRIMARY KEY (id)
 );
 CREATE INDEX ix_conversation_active_at ON coordination.conversation USING btree (active_at);

@@ -16,7 +16,8 @@ CREATE TABLE conversation (
     created_at INTEGER NOT NULL,
     active_at INTEGER NOT NULL,
     budget TEXT,
-    late_notes TEXT
+    late_notes TEXT,
+    keeps_messages INTEGER NOT NULL DEFAULT 0
 );
 CREATE INDEX ix_conversation_active_at ON conversation (active_at);
 CREATE INDEX ix_conversation_caller ON conversation (substr(key, 1, 16));

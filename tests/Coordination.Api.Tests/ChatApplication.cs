@@ -28,6 +28,7 @@ public class ChatApplication : ApiApplication
             api.Serve(Assistant, ShowAll);
             api.Serve(Assistant, agent => Open(agent, "once"));
             api.Serve(Assistant, agent => (Open(agent, "endless").Chat, agent.Deadline) = (("/prompt", "/text"), RejectedDeadline));
+            api.Serve(Assistant, agent => (Open(agent, "hasty").Chat, agent.Deadline) = (("/prompt", "/text"), TimeSpan.FromSeconds(1)));
             api.Serve(Shop.Clerk, agent => Open(agent, "clerk").Messages.Add("note"));
             ServeMore(api);
         });

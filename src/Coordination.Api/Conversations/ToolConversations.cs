@@ -103,6 +103,27 @@ internal sealed class ToolConversations(
         return place is null ? null : await TurnAsync(place, cancellationToken);
     }
 
+    /// <summary>Whether a message has this id, even one that was deleted or erased.</summary>
+    public async Task<bool> KnowsMessageAsync(CallerConversation conversation, string messageId, CancellationToken cancellationToken)
+    {
+        var ((tenant, agentType, key), digest) = (conversation.Stored, TurnIdentity.MessageOf(conversation.Stored, team: "", messageId));
+        var found = await units.QueryAsync(
+            $"""
+            SELECT 1 FROM coordination.conversation c JOIN coordination.conversation_turn t ON t.conversation_id = c.id
+            WHERE c.team = '' AND c.tenant = {tenant} AND c.agent_type = {agentType} AND c.key = {key} AND t.message_id = {Checked(
+                messageId,
+                "A message's id",
+                200
+            )}
+            UNION ALL SELECT 1 FROM coordination.conversation_tombstone WHERE message = {digest}
+            UNION ALL SELECT 1 FROM coordination.erasure WHERE id = {digest}
+            """,
+            _ => 1,
+            cancellationToken
+        );
+        return found.Count > 0;
+    }
+
     /// <summary>Returns null unless the run is a turn of a conversation that the caller has with this entry's agent.</summary>
     public async Task<(CallerConversation Conversation, StoredTurn Turn)?> FindByRunAsync(
         Caller caller,
@@ -178,6 +199,7 @@ internal sealed class ToolConversations(
             var turn = new NewTurn(conversation.Stored, messageId, json, hashes, SubmitRules.LabelsOf(options) ?? [])
             {
                 Accompany = accompany,
+                KeepsMessages = conversation.Tool.Chat is not null && defaults?.KeepsChatMessages is true,
             };
             return await runs.SubmitTurnAsync(
                 turn,

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 
 namespace Coordination.Client;
 
@@ -26,9 +27,9 @@ internal sealed record TurnAct(string Name, JsonElement? Arguments, string Outco
 /// Words the acts of a turn that its history would otherwise lack: the user's message, each act as a tool call with its result, and a closing note. The JSON
 /// is that of Microsoft.Extensions.AI. Results may be anybody's text, so they appear only in the tool's role. Pure.
 /// </summary>
-internal static class ActMessages
+internal static partial class ActMessages
 {
-    /// <summary>Stands for the message of an interrupted turn whose agent had not added it, and may have meant to redact it.</summary>
+    /// <summary>Stands for the message of a turn whose agent had not added it, and may have meant to redact it.</summary>
     public const string Withheld = "[A message whose text is not available.]";
 
     public const int MaxActs = 200;
@@ -48,7 +49,7 @@ internal static class ActMessages
         // Agent Framework's compaction takes messages with equal texts for the same one, unless both have ids.
         messages[0]!["messageId"] = $"{runId:N}";
         // An input is kept whole or not at all, because a redaction might miss a secret that is cut in two.
-        if (withheld?.GetRawText() is { Length: <= MaxWithheldLength } input)
+        if (WithoutLargeFiles(withheld?.GetRawText()) is { Length: <= MaxWithheldLength } input)
         {
             messages[0]!["additionalProperties"]![ConversationRules.InterruptedInput] = input;
         }
@@ -137,6 +138,17 @@ internal static class ActMessages
         string.IsNullOrWhiteSpace(message) ? "[A message without text.]"
         : message.Length > ConversationRules.MaxUnfinishedText ? Text.Bounded(message, ConversationRules.MaxUnfinishedText)
         : message;
+
+    /// <summary>Empties the data URLs of an input that is too long, so that a picture does not cost the message its text.</summary>
+    private static string? WithoutLargeFiles(string? json) => json?.Length > MaxWithheldLength ? DataUrl().Replace(json, "${start}") : json;
+
+    // A serializer may have escaped the plus signs and slashes of Base64.
+    [GeneratedRegex(
+        """(?<start>"data:[^";]{1,100};base64,)(?>(?:[A-Za-z0-9+/=]+|\\u002[BbFf]|\\/)*)(?=")""",
+        RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: Timeout.Infinite
+    )]
+    private static partial Regex DataUrl();
 
     private static string Line(TurnAct act)
     {

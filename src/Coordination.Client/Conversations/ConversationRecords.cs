@@ -22,6 +22,9 @@ internal sealed record NewTurn(
     public WhenBusy WhenBusy { get; init; }
     public ConversationBudget? Budget { get; init; }
 
+    /// <summary>Whether the conversation keeps the message of every turn from now on, however the turn ends. A team's login cannot set it.</summary>
+    public bool KeepsMessages { get; init; }
+
     /// <summary>Adds a change to the commit that stores the turn, under the conversation's lock. It may throw to refuse the turn.</summary>
     public Func<Persistence.IUnitOfWork, Task>? Accompany { get; init; }
 }

@@ -97,6 +97,13 @@ internal sealed class TurnSubmissions(
             return runId;
         }
 
+        if (turn.KeepsMessages)
+        {
+            work.Execute(
+                $"UPDATE coordination.conversation SET keeps_messages = TRUE WHERE id = {sent.ConversationId} AND NOT keeps_messages"
+            );
+        }
+
         if (sent.Outcome == SentTurn.Stored && turn.Accompany is { } accompany)
         {
             await accompany(work);

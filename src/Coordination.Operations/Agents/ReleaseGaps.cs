@@ -45,6 +45,7 @@ internal static class ReleaseGaps
         (Host, new(0, 7), "crediting a long step's progress, and asking whether it may go on"),
         (Host, new(0, 7), "admission limits of keys, tenants and workflows"),
         (Host, new(0, 7), "budgets of keys and tenants"),
+        (Host, new(0, 7), "keeping the message of a chat's turn that has not acted"),
     ];
 
     /// <summary>Lists the features that a process of this role and release does not enforce.</summary>

@@ -33,6 +33,12 @@ internal sealed record OpenTurn(Guid ConversationId, int Number, Guid RunId, str
     /// <summary>Whether a later message has asked for its cancellation. It does not start any more.</summary>
     public bool IsInterrupted { get; init; }
 
+    /// <summary>Whether a chat page shows the turn, so that the history needs its message.</summary>
+    public bool KeepsMessage { get; init; }
+
+    /// <summary>Whether the turn is an edit or a regeneration that no host has accepted yet.</summary>
+    public bool IsReplacement { get; init; }
+
     /// <summary>Whether a message has named a budget for the conversation.</summary>
     public bool HasBudget { get; init; }
 
@@ -145,7 +151,7 @@ internal static class ConversationTurns
         var found = await work.QueryAsync(
             $"""
             SELECT c.id, c.tenant, c.team, c.agent_type, t.number, t.number = c.settled_turn + 1 AS is_current, t.admitted, t.attempt, t.replaces,
-              t.interrupted, c.late_notes, c.budget IS NOT NULL AS has_budget,
+              t.interrupted, c.late_notes, c.budget IS NOT NULL AS has_budget, c.keeps_messages, t.replaced IS NOT NULL AS is_replacement,
               n.number AS next_number, CASE WHEN n.admitted AND NOT n.interrupted THEN n.run_id END AS next_run
             FROM coordination.conversation_turn t JOIN coordination.conversation c ON c.id = t.conversation_id
             LEFT JOIN coordination.conversation_turn n ON n.conversation_id = c.id AND n.number = (
@@ -158,6 +164,8 @@ internal static class ConversationTurns
                 IsAdmitted = row.Bool("admitted"),
                 IsInterrupted = row.Bool("interrupted"),
                 HasBudget = row.Bool("has_budget"),
+                KeepsMessage = row.Bool("keeps_messages"),
+                IsReplacement = row.Bool("is_replacement"),
                 LateNotes = row.TextOrNull("late_notes"),
                 ProposedBy = row.IntOrNull("attempt"),
                 Replaces = row.Bool("replaces"),
@@ -235,12 +243,14 @@ internal static class ConversationTurns
     }
 
     private static async Task<string?> UnfinishedPartAsync(TurnActs acts, OpenTurn turn, TurnEnd end) =>
-        turn switch
+        end.Status switch
         {
-            _ when end.Status is TurnStatus.Completed or TurnStatus.Rejected => null,
-            { IsAdmitted: true } when turn.IsCurrent || turn.IsInterrupted => await acts.PartAsync(end, turn.IsInterrupted),
-            { IsInterrupted: true } => await acts.PartWithoutRunAsync(end),
-            _ => null,
+            TurnStatus.Completed => null,
+            // A rejected replacement leaves the page.
+            TurnStatus.Rejected when !turn.KeepsMessage || turn.IsReplacement => null,
+            _ when turn is { IsCurrent: false, IsInterrupted: false, KeepsMessage: false } => null,
+            _ when turn.IsAdmitted => await acts.PartAsync(end, turn.IsInterrupted, turn.KeepsMessage),
+            _ => turn.IsInterrupted || turn.KeepsMessage ? await acts.PartWithoutRunAsync(end, turn.IsInterrupted) : null,
         };
 
     /// <summary>The cancellation of an interrupted turn is obsolete if the turn was rejected or ended in another way, and must not become a dead letter.</summary>

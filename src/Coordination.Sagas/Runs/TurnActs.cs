@@ -13,8 +13,8 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
     /// <summary>The conversation's state as the last standing effect has noted it; null if none has. <see cref="PartAsync"/> sets it.</summary>
     public string? State { get; private set; }
 
-    /// <summary>Returns the part that the turn adds to the history; null if it has no acts and was not interrupted.</summary>
-    public async Task<string?> PartAsync(TurnEnd end, bool isInterrupted)
+    /// <summary>Returns the part that the turn adds to the history; null if it has no acts, was not interrupted, and need not keep its message.</summary>
+    public async Task<string?> PartAsync(TurnEnd end, bool isInterrupted, bool keepsMessage = false)
     {
         var account = await RunAccount.ReadAsync(work, runId, cancellationToken);
         // The history entry of a compensation in this same decision is not stored yet.
@@ -45,14 +45,14 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
             .. Commands(history, records),
             .. await ChildRunsAsync(),
         ];
-        if (acts.Count == 0 && !isInterrupted)
+        if (acts.Count == 0 && !isInterrupted && !keepsMessage)
             return null;
         var message = records.LastOrDefault(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.TurnMessageTool });
         return await WriteAsync(message?.Result?.AsString(), acts, end, isInterrupted);
     }
 
-    /// <summary>Returns the part of an interrupted turn that no host has accepted. A run with its id may be another team's, so no journal is read.</summary>
-    public Task<string> PartWithoutRunAsync(TurnEnd end) => WriteAsync(message: null, [], end, isInterrupted: true);
+    /// <summary>Returns the part of a turn that no host has accepted. A run with its id may be another team's, so no journal is read.</summary>
+    public Task<string> PartWithoutRunAsync(TurnEnd end, bool isInterrupted) => WriteAsync(message: null, [], end, isInterrupted);
 
     private async Task<string> WriteAsync(string? message, List<TurnAct> acts, TurnEnd end, bool isInterrupted)
     {
@@ -60,11 +60,12 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
         {
             TurnStatus.Cancelled => isInterrupted ? "was interrupted by a later message" : "was cancelled",
             TurnStatus.Expired => "expired",
+            TurnStatus.Rejected => "was rejected",
             _ => "failed",
         };
         var ending = $"{how} before its reply";
         return message is not null ? ActMessages.Write(runId, message, acts, ending)
-            : isInterrupted ? ActMessages.Write(runId, ActMessages.Withheld, acts, ending, await InputAsync())
+            : isInterrupted || acts.Count == 0 ? ActMessages.Write(runId, ActMessages.Withheld, acts, ending, await InputAsync())
             : ActMessages.Write(runId, ActMessages.MessageOf(await InputAsync()), acts, ending);
     }
 

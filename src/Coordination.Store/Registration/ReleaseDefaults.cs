@@ -92,6 +92,9 @@ internal sealed record ReleaseDefaults(string Release)
             OutlinesPrompts = true,
             AnswersMcpWith503 = true,
             ServesCrowds = true,
+            KeepsChatMessages = true,
+            SubscribesPastQuestions = true,
+            RefusesReusedAnswerIds = true,
             RestoresToolContexts = true,
             RequiresToolScopes = true,
             EndsAtCompensateVerdict = true,
@@ -369,6 +372,15 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether an agent with a contract has 256 slots, and a caller of the HTTP API 250 runs and streams. Otherwise they have 64 and 100.</summary>
     public bool ServesCrowds { get; private init; }
+
+    /// <summary>Whether the history of a chat has the message of every turn that its page shows. Otherwise a turn that neither completes nor acts loses it.</summary>
+    public bool KeepsChatMessages { get; private init; }
+
+    /// <summary>Whether A2A's <c>SubscribeToTask</c> stays open up to the task's end. Otherwise it ends at a question.</summary>
+    public bool SubscribesPastQuestions { get; private init; }
+
+    /// <summary>Whether an A2A answer with a data part is refused if its <c>messageId</c> has answered another question of the task.</summary>
+    public bool RefusesReusedAnswerIds { get; private init; }
 
     /// <summary>Returns null if this release does not know them.</summary>
     public static ReleaseDefaults? Find(string release) => All.FirstOrDefault(defaults => defaults.Release == release.Trim());

@@ -7,7 +7,7 @@ namespace Coordination.Workers;
 
 /// <summary>
 /// A conversation as its current turn sees it. Every execution of the turn starts from what the earlier turns have left. The changes are stored only if the
-/// turn completes. Otherwise the history gets the turn's message and acts, if it has acted or was interrupted.
+/// turn completes. Otherwise the history gets the turn's message and acts, if it has acted, was interrupted or is shown on a chat page.
 /// </summary>
 public sealed class ConversationContext
 {
@@ -84,7 +84,7 @@ public sealed class ConversationContext
     internal ConversationNotes Notes { get; }
 
     /// <summary>
-    /// Puts into <see cref="History"/> the messages of the turns that were interrupted before the agent had added them. Until then each is a placeholder,
+    /// Puts into <see cref="History"/> the messages of the turns that were interrupted or ended before the agent had added them. Until then each is a placeholder,
     /// because only the agent knows what a model may see of an input. Call it first, in the agent's own code.
     /// </summary>
     /// <typeparam name="TInput">The agent's input.</typeparam>

@@ -3,11 +3,11 @@ using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
 
-/// <summary>The messages of turns that were interrupted before their agent had added them. Each has a placeholder as its text, and carries the turn's input.</summary>
+/// <summary>The messages of turns that ended before their agent had added them. Each has a placeholder as its text, and carries the turn's input.</summary>
 internal static class InterruptedMessages
 {
     public const string Warning =
-        "A turn was interrupted before the agent had added its message to the history, so the model sees a placeholder. "
+        "A turn ended before the agent had added its message to the history, so the model sees a placeholder. "
         + "Call context.Conversation.IncludeInterrupted before you use the history.";
 
     public static bool IsWithheld(ChatMessage message) =>

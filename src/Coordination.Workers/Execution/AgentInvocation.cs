@@ -35,8 +35,16 @@ internal static class AgentInvocation
             }
 
             // The agent may have worded the user's message only after an act, for example one that redacts it. An interrupted turn needs the
-            // message without an act too. A step that has made no request keeps its journal empty.
-            if (effects is { Scheduler.History.LastNumber: > 0 })
+            // message without an act too. A step that has made no request keeps its journal empty, unless it fails for good.
+            if (
+                effects is { Scheduler.History.LastNumber: > 0 }
+                || (
+                    effects is { Defaults.KeepsChatMessages: true, TurnMessage: not null }
+                    && context.Suspension.Signal is null or PermanentFailure
+                    && !stop.IsCancellationRequested
+                    && FailureClassifier.Classify(context.Suspension.Signal ?? error, agent.Options).Class == FailureClass.Permanent
+                )
+            )
             {
                 effects.NoteTurnMessage();
             }
