@@ -55,7 +55,6 @@ public sealed class An_A2A_agent(Shop shop)
         var (task, text) = await caller.StreamAsync(Say("ask confirm"));
         (task.Status.Message!.Parts[0].Text, text).ShouldBe(("May I pay?", "You said: "));
         QuestionOf(task).GetProperty("schema").GetProperty("type").GetString().ShouldBe("boolean");
-        (await caller.SubscribeAsync(task.Id, text)).Text.ShouldBe(text);
         await RefusedAsync(A2AErrorCode.InvalidParams, caller.StreamAsync(Answer(task, "no boolean")));
         await RefusedAsync(A2AErrorCode.InvalidParams, caller.SendAsync(Answer(task, true, "another context")));
         await RefusedAsync(A2AErrorCode.InvalidParams, caller.SendAsync(Data(new { answer = true }, task: task.Id)));

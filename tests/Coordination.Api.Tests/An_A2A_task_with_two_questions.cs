@@ -1,4 +1,3 @@
-using A2A;
 using Coordination.Contracts;
 using Coordination.Workers;
 using Microsoft.AspNetCore.Builder;
@@ -19,7 +18,7 @@ public sealed class An_A2A_task_with_two_questions(An_A2A_task_with_two_question
         var second = await caller.SendAsync(yes);
         QuestionOf(second).GetProperty("name").GetString().ShouldBe("confirm-2");
 
-        await RefusedAsync(A2AErrorCode.InvalidParams, caller.SendAsync(yes));
+        QuestionOf(await caller.SendAsync(yes)).GetProperty("name").GetString().ShouldBe("confirm-2");
 
         text.ShouldBe("Checking");
         (await caller.StreamAsync(Answer(second, false), text)).Text.ShouldBe("True, False");

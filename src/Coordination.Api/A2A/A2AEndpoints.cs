@@ -13,6 +13,7 @@ internal sealed class A2AEndpoints(
     ToolCatalog catalog,
     ToolRuns runs,
     A2ATasks tasks,
+    A2AStream stream,
     A2ATaskList list,
     StreamLimit streams,
     ReleaseDefaults? defaults = null
@@ -22,7 +23,7 @@ internal sealed class A2AEndpoints(
     private const string Subscribe = "SubscribeToTask";
 
     public static void Add(IServiceCollection services) =>
-        services.AddSingleton<A2ATasks>().AddSingleton<A2ATaskList>().AddSingleton<A2AEndpoints>();
+        services.AddSingleton<A2ATasks>().AddSingleton<A2AStream>().AddSingleton<A2ATaskList>().AddSingleton<A2AEndpoints>();
 
     public static void Map(RouteGroupBuilder api)
     {
@@ -104,8 +105,9 @@ internal sealed class A2AEndpoints(
                 var task = await tasks.GetAsync(caller, tool, id, TimeSpan.Zero, aborted);
                 if (method == Subscribe && task.Run.Outcome is not null)
                     throw new A2AError(A2ACode.UnsupportedOperation, "The task has ended. Read it with GetTask.");
+                var passesQuestions = method == Subscribe && defaults?.SubscribesPastQuestions is true;
                 return new TurnResponse(
-                    token => tasks.FollowAsync(caller, task, token).Select(update => Response(request, update)),
+                    token => stream.FollowAsync(caller, task, passesQuestions, token).Select(update => Response(request, update)),
                     reason => Error(request, A2ACode.InternalError, reason)
                 );
             case "GetTask":

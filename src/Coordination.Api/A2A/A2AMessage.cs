@@ -39,10 +39,13 @@ internal sealed record A2AMessage(string Id, string? ContextId, string? TaskId, 
     /// <summary>What a repeat of the message must match.</summary>
     public string Content => InputIdentity.Of(ToolJson.Of(new { Texts, Data }));
 
+    /// <summary>The key of the question that the data part names; null if it names none.</summary>
+    public string? Question => Data?.At("question").AsString();
+
     /// <summary>Returns the key of the question that the message answers, and the answer. Plain text answers the only open question.</summary>
     public (string Question, JsonElement Value) Answer(IReadOnlyList<RunQuestion> open)
     {
-        if (Data is { } data && data.At("question").AsString() is { } question && IsSet(data.At("answer")))
+        if (Data is { } data && Question is { } question && IsSet(data.At("answer")))
             return (question, data.At("answer"));
         return (Data, open) switch
         {

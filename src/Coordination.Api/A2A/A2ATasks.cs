@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Coordination.Workers;
 
@@ -9,19 +8,18 @@ internal sealed class A2ATasks(
     ToolRuns runs,
     RunWatch watch,
     ToolConversations conversations,
-    TurnStream turns,
     TurnQueue queue,
     RequestKeys keys,
     A2ATaskList list,
-    TimeProvider time,
     ReleaseDefaults? defaults = null
 )
 {
     /// <summary>Without the new defaults, a blocking call returns before the 100 seconds after which an <see cref="HttpClient"/> gives up, so that the client learns the task's id.</summary>
     public static readonly TimeSpan BlockingWait = TimeSpan.FromSeconds(90);
 
+    public static readonly TimeSpan BusyPollInterval = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan CancellationWait = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan BusyPollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Starts a task, or answers its question. Returns the task's id.</summary>
     public async Task<string> SendAsync(Caller caller, ServedTool tool, A2AMessage message, CancellationToken cancellationToken)
@@ -83,7 +81,7 @@ internal sealed class A2ATasks(
     }
 
     /// <summary>Under the new defaults, a queued task interrupts the one before it when that asks the caller.</summary>
-    private async Task PassQuestionsAsync(Caller caller, A2ATask task, CancellationToken cancellationToken)
+    public async Task PassQuestionsAsync(Caller caller, A2ATask task, CancellationToken cancellationToken)
     {
         if (
             task.IsQueued
@@ -119,97 +117,44 @@ internal sealed class A2ATasks(
         return await GetAsync(caller, tool, id, TimeSpan.Zero, cancellationToken);
     }
 
-    /// <summary>Yields the task, and then its updates up to its end or a question.</summary>
-    public async IAsyncEnumerable<object> FollowAsync(
-        Caller caller,
-        A2ATask task,
-        [EnumeratorCancellation] CancellationToken cancellationToken
-    )
-    {
-        yield return new { task = task.Snapshot() };
-        if (task.Run.Outcome is not null)
-            yield break;
-        await PassQuestionsAsync(caller, task, cancellationToken);
-        // The client may have text from an earlier stream, so the first chunk replaces the artifact.
-        var append = false;
-        var events = task.Tool.Chat is null
-            ? PollAsync(caller, task, cancellationToken)
-            : turns.FollowAsync(caller, task.Tool, task.Run.Id, cancellationToken);
-        await foreach (var happened in events)
-        {
-            switch (happened)
-            {
-                case TurnEvent.Started when task.IsQueued:
-                    task = task with { IsQueued = false };
-                    yield return task.StatusUpdate();
-                    break;
-                case TurnEvent.Appended appended:
-                    yield return task.ArtifactUpdate(new(appended.Text), append, lastChunk: false);
-                    append = true;
-                    break;
-                case TurnEvent.Replaced replaced:
-                    yield return task.ArtifactUpdate(new(replaced.Text), append: false, lastChunk: false);
-                    append = true;
-                    break;
-                case TurnEvent.Asked asked:
-                    yield return (task with { Run = task.Run with { Questions = asked.Questions }, IsQueued = false }).StatusUpdate();
-                    break;
-                case TurnEvent.Ended ended:
-                    task = task with { Run = task.Run with { Outcome = ended.Outcome, EndedAt = time.GetUtcNow() } };
-                    if (task.Reply() is { } reply)
-                        yield return task.ArtifactUpdate(append ? new("") : reply, append, lastChunk: true);
-                    yield return task.StatusUpdate();
-                    break;
-            }
-        }
-    }
-
-    /// <summary>Follows the run of an entry that has no text to stream.</summary>
-    private async IAsyncEnumerable<TurnEvent> PollAsync(
-        Caller caller,
-        A2ATask task,
-        [EnumeratorCancellation] CancellationToken cancellationToken
-    )
-    {
-        while (true)
-        {
-            task = await GetAsync(caller, task.Tool, task.Id, ServedTool.LongestWait, cancellationToken);
-            if (task.Run is not { Outcome: null, Questions.Count: 0 })
-                break;
-            if (!task.IsQueued)
-                yield return new TurnEvent.Started();
-            // A busy server does not wait.
-            await Task.Delay(BusyPollInterval, time, cancellationToken);
-        }
-        yield return task.Run.Outcome is { } outcome ? new TurnEvent.Ended(outcome) : new TurnEvent.Asked(task.Run.Questions);
-    }
-
     private async Task<string> AnswerAsync(Caller caller, ServedTool tool, A2AMessage message, CancellationToken cancellationToken)
     {
         var task = await OwnAsync(caller, tool, message.TaskId, cancellationToken);
         if (message.ContextId is { } context && context != task.ContextId)
             throw new A2AError(A2ACode.InvalidParams, "The task has another contextId.");
-        // Without this, a repeated text would answer the next question.
-        var sent = await keys.OfAsync(caller, $"A2A {task.Id}", message.Id, message.Content, cancellationToken);
-        var isText = message.Data is null;
-        if (isText && await keys.IsRepeatAsync(sent, cancellationToken))
-            return task.Id;
+        // Earlier releases ignored the id of an answer that names its question, so a client may use one id for all.
+        var target = message.Question is null || defaults?.RefusesReusedAnswerIds is true ? task.Id : $"{task.Id} {message.Question}";
+        var sent = await keys.OfAsync(caller, $"A2A {target}", message.Id, message.Content, cancellationToken);
+        try
+        {
+            if (!await keys.IsRepeatAsync(sent, cancellationToken))
+                await AnswerOnceAsync(caller, task, message, sent, cancellationToken);
+        }
+        catch (Exception error) when (error is A2AError or ToolRefusal { Code: RefusalCode.InvalidAnswer })
+        {
+            // A concurrent repeat may have answered.
+            if (!await keys.IsRepeatAsync(sent, cancellationToken))
+                throw;
+        }
+        return task.Id;
+    }
+
+    private async Task AnswerOnceAsync(
+        Caller caller,
+        A2ATask task,
+        A2AMessage message,
+        RequestKey sent,
+        CancellationToken cancellationToken
+    )
+    {
         if (task.Run.EndedAt is not null)
             throw new A2AError(
                 A2ACode.UnsupportedOperation,
                 "The task has ended. Read it with GetTask, or send a message without a taskId."
             );
         var (key, answer) = message.Answer((await runs.WithQuestionsAsync(caller, task.Run, cancellationToken)).Questions);
-        return
-            await runs.AnswerAsync(
-                caller,
-                task.Id,
-                question => question.Key == key ? answer : null,
-                cancellationToken,
-                isText ? sent : null
-            ) > 0
-            ? task.Id
-            : throw new A2AError(A2ACode.InvalidParams, "This question is not open. Read the task's status with GetTask.");
+        if (await runs.AnswerAsync(caller, task.Id, question => question.Key == key ? answer : null, cancellationToken, sent) == 0)
+            throw new A2AError(A2ACode.InvalidParams, "This question is not open. Read the task's status with GetTask.");
     }
 
     /// <summary>Returns a task without its questions and outcome. A run of another caller or entry looks like one that does not exist.</summary>

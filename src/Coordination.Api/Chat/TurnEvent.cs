@@ -17,7 +17,7 @@ internal abstract record TurnEvent
     /// <param name="Progress">How far the turn has come.</param>
     public sealed record CaughtUp(Func<Guid, string> TextOfChild, bool WaitsForStaff, TurnProgress Progress) : TurnEvent;
 
-    /// <summary>The turn waits for questions that the caller may answer. No event follows.</summary>
+    /// <summary>The turn waits for questions that the caller may answer. No event of a <see cref="TurnStream"/> follows.</summary>
     public sealed record Asked(IReadOnlyList<RunQuestion> Questions) : TurnEvent
     {
         public Func<Guid, string> TextOfChild { get; init; } = _ => "";

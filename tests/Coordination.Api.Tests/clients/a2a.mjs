@@ -15,20 +15,27 @@ const seen = [];
 let id, status;
 let text = "";
 
-async function follow(events) {
+const note = () => seen.push(`${TaskState[status.state]}: ${text}`);
+
+async function follow(events, onQuestion) {
   for await (const { payload } of events) {
     const event = payload.value;
     if (payload.$case === "task") id = event.id;
     if (payload.$case === "artifactUpdate") text = (event.append ? text : "") + textOf(event.artifact);
     else status = event.status;
+    if (payload.$case === "statusUpdate" && status.state === TaskState.TASK_STATE_INPUT_REQUIRED) await onQuestion?.();
   }
-  seen.push(`${TaskState[status.state]}: ${text}`);
+  note();
+}
+
+async function answer() {
+  note();
+  const { question } = status.message.parts.find((part) => part.content.$case === "data").content.value;
+  await client.sendMessage(message({ taskId: id, parts: [{ data: { question, answer: true } }] }));
 }
 
 await follow(client.sendMessageStream(message({ parts: [{ text: "ask confirm" }] })));
-await follow(client.resubscribeTask({ id }));
-const { question } = status.message.parts.find((part) => part.content.$case === "data").content.value;
-await follow(client.sendMessageStream(message({ taskId: id, parts: [{ data: { question, answer: true } }] })));
+await follow(client.resubscribeTask({ id }), answer);
 const task = await client.getTask({ id });
 seen.push(`${TaskState[task.status.state]}: ${textOf(task.artifacts[0])}`);
 await client.cancelTask({ id }).catch((error) => seen.push(error.reason));
