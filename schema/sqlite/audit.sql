@@ -5,6 +5,7 @@ CREATE TABLE "monitor_answer" (
     "actor" TEXT NOT NULL,
     "at" INTEGER NOT NULL
 );
+CREATE INDEX ix_monitor_answer_at ON monitor_answer (at);
 
 CREATE TABLE "monitor_audit" (
     "id" INTEGER NOT NULL CONSTRAINT "pk_monitor_audit" PRIMARY KEY AUTOINCREMENT,

@@ -36,6 +36,13 @@ public sealed class A_chat_on_servers(A_chat_on_servers.Servers desk, ChatPage p
         chat.Keeps_its_turns_history_and_state_if_a_host_rejects_their_replacement("edit");
 
     [Fact]
+    public Task Keeps_every_message() => new Any_turn_of_a_chat(desk).Gives_the_model_the_message_that_the_page_shows_however_it_ends();
+
+    [Theory, InlineData("run"), InlineData("turn"), InlineData("message")]
+    public Task Takes_both_spellings_of_a_key(string route) =>
+        new Any_spelling_of_a_key(desk).Creates_one_thing_if_both_arrive_at_once(route);
+
+    [Fact]
     public Task Lists_its_A2A_tasks() => new A_general_A2A_client(desk).Lists_its_tasks_by_state_and_page_as_in_section_3_1_4();
 
     [Fact]

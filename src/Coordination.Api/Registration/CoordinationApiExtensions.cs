@@ -39,6 +39,7 @@ public static class CoordinationApiExtensions
         services.AddSingleton(all => new WaitLimit(options.MaxWaitingRequests, options.MaxPerCallerUnder(ProgramDefaults.Of(all))));
         services.AddSingleton(all => new StreamLimit(options.MaxStreams, options.MaxPerCallerUnder(ProgramDefaults.Of(all))));
         services.AddSingleton<ToolRuns>().AddSingleton<ToolConversations>().AddSingleton<ToolSchedules>().AddSingleton<RequestKeys>();
+        services.AddSingleton<KeySpellings>();
         services.AddSingleton<RunRoutes>().AddSingleton<ConversationRoutes>().AddSingleton<ScheduleRoutes>().AddSingleton<ApiRoutes>();
         // The default mapping checks this too, but only after agents have started.
         services.AddOptions<CoordinationApiOptions>().Configure<ApiGate>((_, gate) => gate.ThrowIfOpen()).ValidateOnStart();

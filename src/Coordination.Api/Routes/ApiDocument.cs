@@ -29,7 +29,7 @@ internal sealed class ApiDocument(IReadOnlyList<ApiRoute> routes)
         [Caller.KeyHeader] = (
             "header",
             "string",
-            "Makes the request safe to repeat: 1 to 200 characters. Without the defaults 0.6, only a new run uses it."
+            "Makes the request safe to repeat: 1 to 200 characters, bare or quoted. Without the defaults 0.6, only a new run uses it."
         ),
         [Caller.TenantHeader] = ("header", "string", "Chooses one of the caller's tenants."),
     };

@@ -107,18 +107,15 @@ internal static class ApiRequests
     public static Task<ApiTurnRequest> TurnAsync(HttpRequest request) =>
         ReadAsync(
             request,
-            body => new ApiTurnRequest(body.Text("id") ?? FurtherKey(request) ?? body.RequiredText("id"), body.Json("input"), Labels(body))
+            body => new ApiTurnRequest(
+                body.Text("id") ?? (FurtherKey(request) is null ? body.RequiredText("id") : null),
+                body.Json("input"),
+                Labels(body)
+            )
         );
 
     public static Task<ApiMessageRequest> MessageAsync(HttpRequest request) =>
-        ReadAsync(
-            request,
-            body => new ApiMessageRequest(
-                body.RequiredText("name"),
-                body.Text("id") ?? MessageIdOf(FurtherKey(request)),
-                body.Json("payload")
-            )
-        );
+        ReadAsync(request, body => new ApiMessageRequest(body.RequiredText("name"), body.Text("id"), body.Json("payload")));
 
     public static Task<ApiAnswerRequest> AnswerAsync(HttpRequest request) =>
         ReadAsync(
@@ -166,7 +163,7 @@ internal static class ApiRequests
         {
             [] => null,
             _ when !ProgramDefaults.Of(request.HttpContext.RequestServices).HonorsIdempotencyKeys => null,
-            [{ Length: > 0 and <= ToolCall.MaxKeyLength } key] => key,
+            [{ } key] when KeySpellings.IsValid(key) => key,
             _ => throw new ToolRefusal(
                 RefusalCode.InvalidRequest,
                 $"{Caller.KeyHeader} must be a string of 1 to {ToolCall.MaxKeyLength} characters."
@@ -174,8 +171,8 @@ internal static class ApiRequests
         };
 
     /// <summary>A message's id is shorter than a key, and has fewer characters to choose from.</summary>
-    private static string? MessageIdOf(string? key) =>
-        key is null || (key.Length <= 100 && key.All(letter => letter is > ' ' and <= '~'))
+    public static string MessageIdOf(string key) =>
+        key.Length <= 100 && key.All(letter => letter is > ' ' and <= '~')
             ? key
             : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)));
 

@@ -24,7 +24,8 @@ internal sealed class ApiRoutes(
     RunRoutes runs,
     ConversationRoutes conversations,
     ScheduleRoutes schedules,
-    RequestKeys keys
+    RequestKeys keys,
+    KeySpellings spellings
 )
 {
     private const string Conversation = "/agents/{name}/conversations/{key}";
@@ -163,7 +164,8 @@ internal sealed class ApiRoutes(
         if (route.Repeat is null || ApiRequests.FurtherKey(http.Request) is not { } given)
             return await route.Handle(http);
         var content = route.Request is null ? "" : InputIdentity.Of(await RequestBody.ReadAsync(http.Request));
-        var key = await keys.OfAsync(Caller.Of(http), $"{route.Method} {http.Request.Path}", given, content, http.RequestAborted);
+        var (caller, target) = (Caller.Of(http), $"{route.Method} {http.Request.Path}");
+        var key = await KeyOfAsync(await spellings.ChooseAsync(caller, target, given, IsStoredAsync, http.RequestAborted));
         if (await keys.IsRepeatAsync(key, http.RequestAborted))
             return await route.Repeat(http);
         http.Features.Set(key);
@@ -180,6 +182,11 @@ internal sealed class ApiRoutes(
                 return await route.Repeat(http);
             throw;
         }
+
+        Task<RequestKey> KeyOfAsync(string spelling) => keys.OfAsync(caller, target, spelling, content, http.RequestAborted);
+
+        async Task<bool> IsStoredAsync(string spelling) =>
+            await keys.ContentAsync(await KeyOfAsync(spelling), http.RequestAborted) is not null;
     }
 
     private static Task<IResult> Accepted(HttpContext http) => Task.FromResult(Results.Accepted());

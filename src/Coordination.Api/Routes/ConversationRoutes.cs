@@ -12,6 +12,7 @@ internal sealed class ConversationRoutes(
     ToolRunReads reads,
     RunRoutes runRoutes,
     StreamLimit streams,
+    KeySpellings spellings,
     TimeProvider time
 )
 {
@@ -23,7 +24,16 @@ internal sealed class ConversationRoutes(
         var (started, token) = (time.GetTimestamp(), http.RequestAborted);
         var conversation = await OpenAsync(http);
         var (wait, body) = (ApiRequests.Wait(http.Request, conversation.Tool), await ApiRequests.TurnAsync(http.Request));
-        var turn = await conversations.SendAsync(conversation, body.Id, body.Input ?? ApiRequests.NoInput, [.. body.Labels ?? []], token);
+        var id =
+            body.Id
+            ?? await spellings.ChooseAsync(
+                conversation.Caller,
+                $"turns {conversation.Stored}",
+                ApiRequests.FurtherKey(http.Request)!,
+                key => conversations.KnowsMessageAsync(conversation, key, token),
+                token
+            );
+        var turn = await conversations.SendAsync(conversation, id, body.Input ?? ApiRequests.NoInput, [.. body.Labels ?? []], token);
         ApiRun? run = null;
         try
         {

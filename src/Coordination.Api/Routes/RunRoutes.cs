@@ -4,7 +4,14 @@ using Microsoft.AspNetCore.Http;
 namespace Coordination.Api;
 
 /// <summary>Translates the routes for runs into calls of <see cref="ToolRuns"/>.</summary>
-internal sealed class RunRoutes(ToolCatalog catalog, ToolRuns runs, ToolSchedules schedules, ToolRunReads reads, StreamLimit streams)
+internal sealed class RunRoutes(
+    ToolCatalog catalog,
+    ToolRuns runs,
+    ToolSchedules schedules,
+    ToolRunReads reads,
+    StreamLimit streams,
+    KeySpellings spellings
+)
 {
     public async Task<IResult> StartAsync(HttpContext http)
     {
@@ -17,7 +24,8 @@ internal sealed class RunRoutes(ToolCatalog catalog, ToolRuns runs, ToolSchedule
             StartAt = body.StartAt,
             Limits = new RequestedLimits(body.Budget, body.DeadlineMs, body.Calls, body.Retry),
         };
-        var run = await runs.StartAsync(Caller.Of(http), tool, request, ApiRequests.Wait(http.Request, tool), http.RequestAborted);
+        var wait = ApiRequests.Wait(http.Request, tool);
+        var run = await runs.StartAsync(Caller.Of(http), tool, request, wait, http.RequestAborted, spellings);
         http.Response.Headers.Location = $"{RequestPath.Above(http.Request, 3)}/runs/{run.Id}";
         return Results.Json(await ViewAsync(http, run), ApiJson.Options, statusCode: run.Outcome is null ? 202 : 200);
     }
@@ -114,7 +122,8 @@ internal sealed class RunRoutes(ToolCatalog catalog, ToolRuns runs, ToolSchedule
     public async Task<IResult> SendAsync(HttpContext http)
     {
         var body = await ApiRequests.MessageAsync(http.Request);
-        var receipt = await runs.SendAsync(Caller.Of(http), IdOf(http), body.Name, body.Payload, body.Id, http.RequestAborted);
+        var id = body.Id ?? await MessageIdAsync(http);
+        var receipt = await runs.SendAsync(Caller.Of(http), IdOf(http), body.Name, body.Payload, id, http.RequestAborted);
         return Results.Json(new ApiMessageReceipt(receipt.Id, receipt.IsRepeat), ApiJson.Options, statusCode: 202);
     }
 
@@ -140,6 +149,18 @@ internal sealed class RunRoutes(ToolCatalog catalog, ToolRuns runs, ToolSchedule
         {
             return ApiRun.Of(run, cost: null, waits: []);
         }
+    }
+
+    /// <summary>Returns the id that the request's key gives a message; null without a key.</summary>
+    private async Task<string?> MessageIdAsync(HttpContext http)
+    {
+        if (ApiRequests.FurtherKey(http.Request) is not { } sent)
+            return null;
+        var (caller, token) = (Caller.Of(http), http.RequestAborted);
+        var run = await runs.OwnAsync(caller, IdOf(http), token);
+        return ApiRequests.MessageIdOf(await spellings.ChooseAsync(caller, $"messages {run.Id}", sent, IsStoredAsync, token));
+
+        Task<bool> IsStoredAsync(string key) => runs.HasMessageAsync(run, ApiRequests.MessageIdOf(key), token);
     }
 
     private static string IdOf(HttpContext http) => RequestPath.Parameter(http, "id");

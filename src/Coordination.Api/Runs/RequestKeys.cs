@@ -8,7 +8,7 @@ namespace Coordination.Api;
 internal sealed record RequestKey(string Id, string Content)
 {
     /// <summary>The claims of answers are deleted by their time, so a later time keeps a key for that long.</summary>
-    private static readonly TimeSpan Retention = TimeSpan.FromDays(90);
+    public TimeSpan Retention { get; init; } = TimeSpan.FromDays(90);
 
     /// <summary>Records that the request has taken effect. It changes no row if that is recorded already.</summary>
     public Sql Insertion =>
@@ -34,24 +34,32 @@ internal sealed class RequestKeys(ToolRunReads runReads, IUnitOfWorkFactory unit
 
     /// <exception cref="ToolRefusal">The key was used with other content.</exception>
     public async Task<bool> IsRepeatAsync(RequestKey key, CancellationToken cancellationToken) =>
-        await units.QueryAsync(
-            $"SELECT actor FROM coordination.monitor_answer WHERE subject = {key.Id}",
-            row => row.Text("actor"),
-            cancellationToken
-        ) switch
+        await ContentAsync(key, cancellationToken) switch
         {
-            [] => false,
-            [var content] when content == key.Content => true,
+            null => false,
+            var content when content == key.Content => true,
             _ => throw new ToolRefusal(
                 RefusalCode.KeyConflict,
                 "This key or message id was used before for another request. Use a new one."
             ),
         };
 
+    /// <summary>Returns the content that is recorded for a key; null if there is none.</summary>
+    public async Task<string?> ContentAsync(RequestKey key, CancellationToken cancellationToken) =>
+        await units.QueryAsync(
+            $"SELECT actor FROM coordination.monitor_answer WHERE subject = {key.Id}",
+            row => row.Text("actor"),
+            cancellationToken
+        )
+            is [var content]
+            ? content
+            : null;
+
     public async Task RememberAsync(RequestKey key)
     {
         await using var work = units.Create();
         work.Execute(key.Insertion);
+        work.Execute(AnswerClaims.SomeExpired);
         await work.CommitAsync(CancellationToken.None);
     }
 }

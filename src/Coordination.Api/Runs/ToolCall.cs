@@ -33,10 +33,7 @@ internal sealed record ToolCall(string Key, Guid RunId, string Scope, string Ten
                     limits = request.Limits == RequestedLimits.None ? null : request.Limits,
                 }
             );
-        var id = HMACSHA256.HashData(secret, JsonSerializer.SerializeToUtf8Bytes(new[] { protocol, tenant, caller.Requester, tool, key }));
-        // Version 8 and the variant of RFC 9562.
-        (id[6], id[8]) = ((byte)((id[6] & 0x0F) | 0x80), (byte)((id[8] & 0x3F) | 0x80));
-        var runId = new Guid(id.AsSpan(0, 16), bigEndian: true);
+        var runId = RunIdOf(caller, tool, key, secret);
         // The hash of a plan ignores the order of members. Including the id keeps runs from joining each other.
         var hash = PlanHash.Of(
             new RunPlan
@@ -54,5 +51,14 @@ internal sealed record ToolCall(string Key, Guid RunId, string Scope, string Ten
             }
         );
         return new ToolCall(key, runId, $"{protocol}/{hash[..32]}", tenant);
+    }
+
+    public static Guid RunIdOf(Caller caller, string tool, string key, byte[] secret)
+    {
+        string[] parts = [caller.Viewer.Via, caller.RequireTenant(), caller.Requester, tool, key];
+        var id = HMACSHA256.HashData(secret, JsonSerializer.SerializeToUtf8Bytes(parts));
+        // Version 8 and the variant of RFC 9562.
+        (id[6], id[8]) = ((byte)((id[6] & 0x0F) | 0x80), (byte)((id[8] & 0x3F) | 0x80));
+        return new Guid(id.AsSpan(0, 16), bigEndian: true);
     }
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Coordination.AspNetCore;
 
 namespace Coordination.Api;
 
@@ -27,7 +28,7 @@ internal sealed record ToolRequest(string? Key, JsonElement Input)
 
     /// <summary>Returns the caller's own key. If there is none, or it is a UUID, the labels say more about the run.</summary>
     public static string? TitleOf(string? ownKey, IReadOnlyList<KeyValuePair<string, string>> labels) =>
-        labels.Count > 0 && (ownKey is null || Guid.TryParse(ownKey, out _))
+        labels.Count > 0 && (ownKey is null || Guid.TryParse(IdempotencyHeader.KeyOf(ownKey), out _))
             ? string.Join(", ", labels.Select(label => $"{label.Key}={label.Value}"))
             : ownKey;
 }

@@ -159,6 +159,14 @@ internal sealed partial class ToolRuns
         }
     }
 
+    public async Task<bool> HasMessageAsync(ToolRun run, string messageId, CancellationToken cancellationToken) =>
+        await units.QueryAsync(
+            $"SELECT 1 FROM coordination.run_message WHERE run_id = {run.Id} AND id = {messageId}",
+            _ => 1,
+            cancellationToken
+        )
+            is [_];
+
     /// <summary>Returns null if the entry was removed or the caller has lost its role. An entry grants an MCP client nothing.</summary>
     private ServedTool? EntryOf(Caller caller, ToolRun run) =>
         !caller.IsMcp && catalog.Find(run.Name) is { } tool && tool.Admits(caller.Viewer) ? tool : null;

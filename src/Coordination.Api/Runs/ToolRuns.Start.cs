@@ -1,3 +1,4 @@
+using Coordination.AspNetCore;
 using Coordination.Contracts.V1;
 using Coordination.Workers;
 
@@ -7,12 +8,14 @@ namespace Coordination.Api;
 internal sealed partial class ToolRuns
 {
     /// <summary>Submits a run, or finds the run of the same request key. Returns when it is accepted and has ended, has a question, or the wait is over.</summary>
+    /// <remarks>A key from a header needs <paramref name="spellings"/>.</remarks>
     public async Task<ToolRun> StartAsync(
         Caller caller,
         ServedTool tool,
         ToolRequest request,
         TimeSpan wait,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        KeySpellings? spellings = null
     )
     {
         var started = time.GetTimestamp();
@@ -27,6 +30,11 @@ internal sealed partial class ToolRuns
         await RequireAsync(caller, tool.Role, entry, cancellationToken);
         if (tool.IsConversation)
             throw new ToolRefusal(RefusalCode.NotFound, "This agent holds conversations. Send it a turn instead of starting a run.");
+        if (spellings is not null && request.Key is { } sent)
+            request = request with
+            {
+                Key = await spellings.ChooseAsync(caller, $"runs {tool.Name}", sent, IsStoredAsync, cancellationToken),
+            };
         using var slot = waits.TryTake(caller);
         var run = await SubmitAsync(caller, tool, request, entry, isBusy: slot is null, awaitsEnd: wait > TimeSpan.Zero, cancellationToken);
         try
@@ -37,6 +45,12 @@ internal sealed partial class ToolRuns
         {
             // The run is accepted. An error would make the caller start a second one, so it gets the handle.
             return run;
+        }
+
+        async Task<bool> IsStoredAsync(string key)
+        {
+            var id = ToolCall.RunIdOf(caller, tool.Name, key, await reads.SecretAsync(cancellationToken));
+            return (await watch.ReadAsync(id, cancellationToken)).Run is not null;
         }
     }
 
@@ -163,9 +177,11 @@ internal sealed partial class ToolRuns
     private static ToolRefusal Undecided(Caller caller, ToolCall call, string cause) =>
         new(
             RefusalCode.Undecided,
-            $"{cause}, but the run may still start. To get its result without starting a second run, repeat the call with {caller.KeyName} \"{call.Key}\"."
+            $"{cause}, but the run may still start. To get its result without starting a second run, repeat the call with {caller.KeyName} {Quoted(caller, call.Key)}."
         )
         {
             Key = call.Key,
         };
+
+    private static string Quoted(Caller caller, string key) => !caller.IsMcp && IdempotencyHeader.IsQuoted(key) ? key : $"\"{key}\"";
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using Coordination.AspNetCore;
 using Coordination.Persistence;
 
 namespace Coordination.Monitor;
@@ -86,7 +87,7 @@ internal static class OperationEndpoints
     private static async Task<Answer<Operation>> SubmitAsync(HttpContext context, OperationService service)
     {
         var request = await JsonBody.ReadAsync<OperationRequest>(context.Request, context.RequestAborted);
-        var key = context.Request.Headers["Idempotency-Key"].ToString();
+        var key = IdempotencyHeader.KeyOf(context.Request.Headers["Idempotency-Key"].ToString());
         if ((!Guid.TryParse(key, out var id) || id == Guid.Empty) && !request.DryRun)
         {
             throw Refusal.BadRequest(

@@ -1,4 +1,5 @@
 using System.Net;
+using Coordination.AspNetCore;
 using Coordination.Workers;
 
 namespace Coordination.Monitor;
@@ -110,7 +111,7 @@ internal static class StopEndpoints
     /// <summary>The stop's id: a request that is sent again with its key is answered for the first stop. One without a key is a stop of its own.</summary>
     private static Guid KeyOf(HttpRequest request) =>
         request.Headers[Key].ToString() is not { Length: > 0 } key ? Guid.CreateVersion7()
-        : Guid.TryParse(key, out var id) && id != Guid.Empty ? id
+        : Guid.TryParse(IdempotencyHeader.KeyOf(key), out var id) && id != Guid.Empty ? id
         : throw Refusal.BadRequest(
             "The Idempotency-Key is not a UUID",
             new BodyProblem("NO_KEY", Key, "Send a new UUID in the header, and the same one when you send the same request again.")

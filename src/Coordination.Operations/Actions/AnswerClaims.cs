@@ -14,6 +14,13 @@ internal sealed class AnswerClaims(IUnitOfWorkFactory units)
     private static readonly TimeSpan ExpiresAfter = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
 
+    /// <summary>Deletes a few expired rows. A commit that adds a row to the table without a claim needs it, because an installation may get no answers.</summary>
+    public static Sql SomeExpired =>
+        $"""
+            DELETE FROM coordination.monitor_answer WHERE subject IN (
+              SELECT subject FROM coordination.monitor_answer WHERE at < (SELECT {-Retention:fromNow}) ORDER BY at LIMIT 10 {Sql.ForUpdateSkipLocked})
+            """;
+
     /// <summary>Whether an answer has just been submitted.</summary>
     public async Task<bool> IsTakenAsync(string subject, CancellationToken cancellationToken)
     {

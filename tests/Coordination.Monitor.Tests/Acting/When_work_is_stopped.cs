@@ -94,6 +94,21 @@ public abstract class When_work_is_stopped(bool postgres)
         (await ann.ReadAsync("audit")).GetProperty("rows").GetArrayLength().ShouldBe(1);
     }
 
+    [Fact, Trait("req", "IDM-02")]
+    public async Task A_quoted_key_is_the_bare_one_for_a_stop_and_for_an_operation()
+    {
+        await using var host = await ActingHost.StartAsync(postgres);
+        using var ann = host.As("ann", "operator");
+        var key = $"{Guid.NewGuid()}";
+
+        var stop = await SendAsync(ann, "stops", new { what = "tool", name = "pay" }, $"\"{key}\"");
+        var operation = await SendAsync(ann, "operations", new { kind = "unknown" }, $"\"{key}\"");
+
+        stop.StatusCode.ShouldBe(HttpStatusCode.OK);
+        Text((await stop.JsonAsync()).GetProperty("stop"), "id").ShouldBe(key);
+        (await operation.Content.ReadAsStringAsync()).ShouldNotContain("NO_KEY");
+    }
+
     [Fact, Trait("req", "BKP-06")]
     public async Task Who_may_not_or_says_nothing_that_can_be_stopped_stops_nothing()
     {
