@@ -106,15 +106,12 @@ internal sealed class ToolConversations(
     /// <summary>Whether a message has this id, even one that was deleted or erased.</summary>
     public async Task<bool> KnowsMessageAsync(CallerConversation conversation, string messageId, CancellationToken cancellationToken)
     {
-        var ((tenant, agentType, key), digest) = (conversation.Stored, TurnIdentity.MessageOf(conversation.Stored, team: "", messageId));
+        var id = Checked(messageId, "A message's id", 200);
+        var ((tenant, agentType, key), digest) = (conversation.Stored, TurnIdentity.MessageOf(conversation.Stored, team: "", id));
         var found = await units.QueryAsync(
             $"""
             SELECT 1 FROM coordination.conversation c JOIN coordination.conversation_turn t ON t.conversation_id = c.id
-            WHERE c.team = '' AND c.tenant = {tenant} AND c.agent_type = {agentType} AND c.key = {key} AND t.message_id = {Checked(
-                messageId,
-                "A message's id",
-                200
-            )}
+            WHERE c.team = '' AND c.tenant = {tenant} AND c.agent_type = {agentType} AND c.key = {key} AND t.message_id = {id}
             UNION ALL SELECT 1 FROM coordination.conversation_tombstone WHERE message = {digest}
             UNION ALL SELECT 1 FROM coordination.erasure WHERE id = {digest}
             """,
