@@ -99,6 +99,7 @@ internal sealed record ReleaseDefaults(string Release)
             RequiresToolScopes = true,
             EndsAtCompensateVerdict = true,
             ListsFailedModelCalls = true,
+            RecordsVerdicts = true,
             TracesTimers = true,
             RefusesThreadsInTimeouts = true,
         };
@@ -366,6 +367,9 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether the history has the digests of each prompt's parts, so that a changed date keeps its answer and a hold names the changed message.</summary>
     public bool OutlinesPrompts { get; private init; }
+
+    /// <summary>Whether the history has the verdict on each checked answer of a model. Otherwise every replay runs the check again.</summary>
+    public bool RecordsVerdicts { get; private init; }
 
     /// <summary>Whether the MCP server's error about an unavailable database has the HTTP status 503. Otherwise it has 200.</summary>
     public bool AnswersMcpWith503 { get; private init; }

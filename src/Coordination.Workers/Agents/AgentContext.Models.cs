@@ -166,7 +166,10 @@ public abstract partial class AgentContext
     /// </summary>
     /// <param name="client">The provider's client; or a <see cref="ToolLoop(IChatClient, ModelPrice)"/>, which keeps its own price.</param>
     /// <param name="messages">The prompt.</param>
-    /// <param name="check">Returns what is wrong with the value, for the model to read, or null if the value is valid.</param>
+    /// <param name="check">
+    /// Returns what is wrong with the value, for the model to read, or null if the value is valid. Under the defaults 0.7 its verdict is recorded, and it
+    /// must not call the context.
+    /// </param>
     /// <param name="options">The model's options; the response format is set here.</param>
     /// <param name="price">The price by which cost is recorded; null records only tokens.</param>
     /// <exception cref="EffectFailure">The call failed, or no response was accepted (QUALITY_REJECTED).</exception>

@@ -198,6 +198,7 @@ public abstract partial class AgentContext
     public void Missing(string what, EffectFailure? failure = null)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(what);
+        RunningCheck.ThrowIfInside();
         Session.Failures.Miss(what, failure);
     }
 

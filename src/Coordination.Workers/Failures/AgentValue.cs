@@ -16,6 +16,11 @@ internal sealed record ReadRules(JsonSerializerOptions Json, bool ValidatesGraph
         new(AgentJson.Options) { AllowOutOfOrderMetadataProperties = false },
         ValidatesGraph: false
     );
+
+    /// <summary>For a model's answer whose acceptance is recorded.</summary>
+    public static readonly ReadRules Accepted = WholeGraph with { IgnoresAnnotations = true };
+
+    public bool IgnoresAnnotations { get; init; }
 }
 
 /// <summary>Reads what an agent is given, and writes what it returns, by the rules of <see cref="AgentJson"/>.</summary>
@@ -37,6 +42,7 @@ internal static class AgentValue
             value = AgentJson.Read<T>(json, rules.Json);
             faults =
                 value is null ? [$"{root}: null is not a {typeof(T).Name}."]
+                : rules.IgnoresAnnotations ? []
                 : rules.ValidatesGraph ? ObjectGraph.Faults(value, root)
                 : [.. ObjectGraph.OwnFaults(value, root)];
         }

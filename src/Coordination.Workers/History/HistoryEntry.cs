@@ -9,6 +9,7 @@ namespace Coordination.Workers;
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "type")]
 [JsonDerivedType(typeof(Request), "request")]
 [JsonDerivedType(typeof(Completion), "completion")]
+[JsonDerivedType(typeof(AnswerVerdict), "verdict")]
 [JsonDerivedType(typeof(Amendment), "amendment")]
 [JsonDerivedType(typeof(CallText), "text")]
 [JsonDerivedType(typeof(CallEvents), "events")]
@@ -95,6 +96,9 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
 
     /// <summary>Lets a replay recognize the model call of a gateway's program without its body.</summary>
     public BodyDigest? Body { get; init; }
+
+    /// <summary>Whether a model's answer was to be checked; null if the step records no <see cref="AnswerVerdict"/> for it.</summary>
+    public bool? IsChecked { get; init; }
 
     /// <summary>For the step's first request, its <see cref="AgentContext.StartedAt"/>.</summary>
     public DateTimeOffset? StartedAt { get; init; }
@@ -184,6 +188,16 @@ internal sealed record Completion(int Request) : HistoryEntry
     public bool IsUnseen { get; init; }
 }
 
+/// <summary>What the checks have said of a model's answer.</summary>
+internal sealed record AnswerVerdict(int Request) : HistoryEntry
+{
+    /// <summary>What the model is told; null if the answer is accepted.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>Whether the answer does not fit the requested type.</summary>
+    public bool IsMisfit { get; init; }
+}
+
 /// <summary>An <see cref="EffectFailure"/> as the agent saw it.</summary>
 internal sealed record RecordedFailure(
     string Tool,
@@ -231,6 +245,9 @@ internal enum AmendmentKind
 
     /// <summary>The code before these checkpoints does not reproduce their values, so a replay must skip it.</summary>
     Pinned,
+
+    /// <summary>The verdicts on their answers no longer count, so the checks run again.</summary>
+    Recheck,
 }
 
 /// <summary>The conversation's state at the start of the turn. The conversation keeps only its latest state, and an offline replay needs this one.</summary>

@@ -66,6 +66,7 @@ internal sealed partial class ScopeScheduler
     /// <param name="allocate">Adds the key or the value to a new request.</param>
     public RequestState Take(Flow flow, Request request, Func<Request, Request>? allocate)
     {
+        RunningCheck.ThrowIfInside();
         // A kept execution that makes a request was not idle, so it unwinds as in production.
         StopKeeping();
         request = InFlow(flow, request);

@@ -15,6 +15,7 @@ internal sealed class RequestState(Request request, ImmutableHashSet<int> checkp
     /// <summary>The time limits that enclose the request, including itself. The end of a limit's block restores the flow before it.</summary>
     public ImmutableList<RequestState> Limits { get; set; } = [];
     public Completion? Completion { get; set; }
+    public AnswerVerdict? Verdict { get; set; }
 
     /// <summary>What this execution has requested. It is set only where a hold or a check may have to show it.</summary>
     public Func<JsonNode?>? Content { get; set; }
@@ -107,6 +108,9 @@ internal sealed class StepHistory(DroppedPast? past = null, Func<List<RequestSta
     /// <summary>Whether any request has a <see cref="Request.Body"/>.</summary>
     public bool HasLoadedBodies => byBody.Count > 0;
 
+    /// <summary>Whether any loaded request has asked for an answer that is checked.</summary>
+    public bool HasCheckedAnswers { get; private set; }
+
     /// <summary>Returns the first request with this <see cref="BodyDigest.Value"/>.</summary>
     public Request? FindLoadedByBody(string digest) => byBody.GetValueOrDefault(digest);
 
@@ -174,6 +178,9 @@ internal sealed class StepHistory(DroppedPast? past = null, Func<List<RequestSta
                 }
 
                 break;
+            case AnswerVerdict verdict when Find(verdict.Request) is { } judged:
+                (judged.Verdict, HasCheckedAnswers) = (verdict, true);
+                break;
             case Amendment amendment:
                 // The requests of the new path have not started yet.
                 int? excusedAfter = amendment.Kind == AmendmentKind.Excused ? amendment.Requests.Append(lastCompleted).Max() : null;
@@ -191,6 +198,7 @@ internal sealed class StepHistory(DroppedPast? past = null, Func<List<RequestSta
     {
         Excused.AddRange(kind == AmendmentKind.Excused ? [state] : []);
         state.Completion = kind == AmendmentKind.Retry ? null : state.Completion;
+        state.Verdict = kind == AmendmentKind.Recheck ? null : state.Verdict;
         state.FollowsRetry |= kind == AmendmentKind.FollowsRetry;
         state.IsUnordered |= kind == AmendmentKind.Unordered;
         (state.IsExcused, state.IsRequired) = kind switch
@@ -219,6 +227,7 @@ internal sealed class StepHistory(DroppedPast? past = null, Func<List<RequestSta
     {
         var request = state.Request;
         requests[request.Number] = state;
+        HasCheckedAnswers |= request.IsChecked is true || state.Verdict is not null;
         byScope.GetOrAdd(request.Scope ?? "").Add(state);
         byName.GetOrAdd((request.Kind, request.Name)).Add(state);
         if (request.Body is { Value: { } digest, Subject: not null })

@@ -213,6 +213,7 @@ internal sealed class StepScheduler
     /// <summary>Publishes text, and remembers it for every checkpoint and call that may skip the caller.</summary>
     public void Publish(string text, string name, bool isFromCheckpoint = false)
     {
+        RunningCheck.ThrowIfInside();
         lock (Gate)
         {
             for (var flow = Current; flow is not null; (flow, isFromCheckpoint) = (flow.Scope.Caller, false))
@@ -238,6 +239,7 @@ internal sealed class StepScheduler
 
     public void Emit(StepEvent emitted)
     {
+        RunningCheck.ThrowIfInside();
         var flow = Current;
         lock (Gate)
         {

@@ -22,6 +22,7 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
     private readonly EffectScope? scope = EffectScope.Current;
     private readonly int failedBefore = session.Models.Failed;
     private Action<bool?>? report;
+    private ReceivedAnswer? received;
     private (int Index, bool HasNext) answeredBy;
 
     /// <summary>The first model that may still answer, and why those before it may not.</summary>
@@ -29,6 +30,12 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
 
     /// <summary>Chooses between tools and the response format; null if every iteration has the agent's options.</summary>
     public TypedIterations? Iterations { get; init; }
+
+    /// <summary>False if the code has no check, and only follows the verdicts in the history.</summary>
+    public bool IsActive { get; init; } = true;
+
+    /// <summary>The agent's stream, even if it gets no part before the check.</summary>
+    public AnswerStream? Stream { get; init; }
 
     /// <summary>The check that waits for this client's answer; null if there is none. A call inside a tool is no part of it.</summary>
     public static AnswerCheck? Current(JournaledChatClient caller) => Ambient.Value is { } check && check.Covers(caller) ? check : null;
@@ -39,6 +46,21 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
         report?.Invoke(null);
         report = backend;
     }
+
+    /// <summary>
+    /// Notes the answer of a call that has not ended yet. A check in another process runs now, so that its duration cannot change the order of results.
+    /// </summary>
+    public async Task ReceiveAsync(PendingCall call, ChatResponse response)
+    {
+        var answer = received = new ReceivedAnswer(session, call);
+        if (answer.Recorded is null && client?.GetService<CheckedChatClient>()?.Remote is { } remote)
+        {
+            answer.Remote = await remote(response, call.Token);
+        }
+    }
+
+    /// <summary>Returns the answer that is to be judged, which is the last one of a tool loop.</summary>
+    public ReceivedAnswer TakeAnswer() => Interlocked.Exchange(ref received, null) ?? new(session, call: null);
 
     public void AnsweredBy(int index, bool hasNext, string? cause) => (answeredBy, From) = ((index, hasNext), (index, cause));
 

@@ -34,7 +34,10 @@ public static class BackendChatClientExtensions
     /// fallback is asked, or the call fails with QUALITY_REJECTED.
     /// </summary>
     /// <param name="client">A model or a chain.</param>
-    /// <param name="check">Returns what is wrong with the answer, for the model to read, or null. It runs again in a replay, and must decide the same way.</param>
+    /// <param name="check">
+    /// Returns what is wrong with the answer, for the model to read, or null. Under the defaults 0.7 its verdict is recorded, and it must not call
+    /// the context. Under earlier ones it runs again in a replay, and must decide the same way.
+    /// </param>
     /// <exception cref="ArgumentException">The client is journaled already.</exception>
     public static IChatClient WithCheck(this IChatClient client, Func<ChatResponse, string?> check)
     {
@@ -77,6 +80,9 @@ internal sealed class CheckedChatClient(IChatClient inner, Func<ChatResponse, st
 
     /// <summary>Whether the agent gets a stream's parts before the check. The step then replays after a rejected answer.</summary>
     public bool StreamsLive { get; init; }
+
+    /// <summary>A check in a gateway's program. It gets the answers with tool calls too, and says which are final.</summary>
+    public Func<ChatResponse, CancellationToken, Task<RemoteVerdict>>? Remote { get; init; }
 
     public override Task<ChatResponse> GetResponseAsync(
         IEnumerable<ChatMessage> messages,

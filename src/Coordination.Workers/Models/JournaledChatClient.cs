@@ -24,22 +24,26 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
     {
         var prompt = messages as IList<ChatMessage> ?? [.. messages];
         session.Policy.Prompting(prompt);
-        return AnswerAsync(prompt, options, stream: null, cancellationToken);
+        return AnswerAsync(prompt, options, agentsStream: null, cancellationToken);
     }
 
     private async Task<ChatResponse> AnswerAsync(
         IList<ChatMessage> prompt,
         ChatOptions? options,
-        AnswerStream? stream,
+        AnswerStream? agentsStream,
         CancellationToken cancellationToken
     )
     {
         session.CutOffLoops.NoteRequest(prompt, options);
+        var checks = InnerClient.GetService<CheckedChatClient>();
+        // A check must see the whole answer first. A broken stream suspends the step, which would leave an enclosing effect in doubt.
+        var stream = checks is null or { StreamsLive: true } && EffectScope.Current is not { MustFinish: true } ? agentsStream : null;
 
-        // Ask<T> applies the client's check together with its own.
-        if (InnerClient.GetService<CheckedChatClient>() is not null && AnswerCheck.Current(this) is null)
+        // Ask<T> applies the client's check together with its own. The verdicts of a removed check still count.
+        if ((checks is not null || session.Scheduler.History.HasCheckedAnswers) && AnswerCheck.Current(this) is null)
         {
-            return await new AnswerCheck(session, this, options).AskAsync(prompt, JudgeAsync, "Answer again.");
+            var check = new AnswerCheck(session, this, options) { IsActive = checks is not null, Stream = agentsStream };
+            return await check.AskAsync(prompt, asked => JudgeAsync(check, asked), "Answer again.");
         }
 
         var failedBefore = session.Models.Failed;
@@ -51,14 +55,22 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
 
         return response;
 
-        async Task<(ChatResponse, bool, Rejection?)> JudgeAsync(IList<ChatMessage> asked)
+        async Task<(ChatResponse, bool, Rejection?)> JudgeAsync(AnswerCheck check, IList<ChatMessage> asked)
         {
             var (answer, _) = await CallAsync(asked, options, answerType: null, cancellationToken, stream);
-            var isFinal = !answer.Messages.SelectMany(message => message.Contents).OfType<FunctionCallContent>().Any();
-            var rejection = isFinal && ProblemOf(answer) is { } problem ? AnswerCheck.Incomplete(answer) ?? new Rejection(problem) : null;
+            var received = check.TakeAnswer();
+            if (!check.IsActive && !received.WasChecked)
+            {
+                return (answer, false, null);
+            }
+
+            var isFinal =
+                received.Remote?.IsFinal ?? !answer.Messages.SelectMany(message => message.Contents).OfType<FunctionCallContent>().Any();
+            var verdict = received.Judge(() => (received.Remote?.Problem ?? (isFinal ? ProblemOf(answer) : null), false));
+            var rejection = verdict.Problem is { } problem ? AnswerCheck.Incomplete(answer) ?? new Rejection(problem) : null;
             return rejection is not null && stream is { HasBegun: true }
                 ? throw session.Suspension.Raise(session.ReplayNow("A streamed answer was rejected."))
-                : (answer, isFinal, rejection);
+                : (answer, isFinal || rejection is not null, rejection);
         }
     }
 
@@ -71,10 +83,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         var prompt = messages as IList<ChatMessage> ?? [.. messages];
         session.Policy.Prompting(prompt);
         var stream = new AnswerStream(session.Policy.SeparatesUsage);
-        // A check must see the whole answer first. A broken stream suspends the step, which would leave an enclosing effect in doubt.
-        var isLive =
-            InnerClient.GetService<CheckedChatClient>() is null or { StreamsLive: true } && EffectScope.Current is not { MustFinish: true };
-        await foreach (var update in stream.PartsAsync(AnswerAsync(prompt, options, isLive ? stream : null, cancellationToken)))
+        await foreach (var update in stream.PartsAsync(AnswerAsync(prompt, options, stream, cancellationToken)))
         {
             yield return update;
         }

@@ -14,6 +14,7 @@ internal sealed class ModelQuestion<T>
     private readonly ChatOptions options;
     private readonly Func<T, string?>? check;
     private readonly TypedIterations? iterations;
+    private readonly AnswerCheck asking;
     private T? value;
 
     public ModelQuestion(EffectSession session, IChatClient client, ChatOptions? options, Func<T, string?>? check)
@@ -22,6 +23,7 @@ internal sealed class ModelQuestion<T>
         this.options = options?.Clone() ?? new ChatOptions();
         this.options.ResponseFormat = StructuredOutput<T>.Format;
         iterations = session.TypedAnswers == TypedAnswerForm.Prompt ? new(StructuredOutput<T>.Format, StructuredOutput<T>.Schema) : null;
+        asking = new AnswerCheck(session, below, this.options) { Iterations = iterations };
     }
 
     private bool IsFrozen => session.TypedAnswers == TypedAnswerForm.Frozen;
@@ -34,7 +36,7 @@ internal sealed class ModelQuestion<T>
 
     public async Task<T> AskAsync(IList<ChatMessage> messages)
     {
-        await new AnswerCheck(session, below, options) { Iterations = iterations }.AskAsync(messages, JudgeAsync, Repair);
+        await asking.AskAsync(messages, JudgeAsync, Repair);
         return value!;
     }
 
@@ -57,9 +59,19 @@ internal sealed class ModelQuestion<T>
 
     private (ChatResponse, bool, Rejection?) Verdict(ChatResponse response, JsonElement? json, bool isLegacy, List<ChatMessage> earlier)
     {
-        var misfit = json is null ? NotJson : Read(json.Value, isLegacy);
-        iterations?.EnforcesFormat = misfit is not null;
-        var problem = misfit ?? (check?.Invoke(value!) is { } refused ? Text.Bounded(refused, 500) : below?.ProblemOf(response));
+        var answer = asking.TakeAnswer();
+        var rules =
+            isLegacy ? ReadRules.Legacy
+            : answer.Recorded is null ? ReadRules.WholeGraph
+            : ReadRules.Accepted;
+        var misfit =
+            answer.Recorded?.Problem is not null ? null
+            : json is null ? NotJson
+            : Read(json.Value, rules);
+        var verdict = answer.Judge(() => (misfit ?? ProblemOf(response), misfit is not null));
+        // An accepted answer has a misfit only if its type has changed, and then there is no value to return.
+        var problem = verdict.Problem ?? misfit;
+        iterations?.EnforcesFormat = verdict.IsMisfit || misfit is not null;
         var rejection = problem is null
             ? null
             : (isLegacy ? null : AnswerCheck.Incomplete(response))
@@ -67,6 +79,9 @@ internal sealed class ModelQuestion<T>
         response.Messages = [.. earlier, .. response.Messages];
         return (response, true, rejection);
     }
+
+    private string? ProblemOf(ChatResponse response) =>
+        check?.Invoke(value!) is { } refused ? Text.Bounded(refused, 500) : below?.ProblemOf(response);
 
     private async Task<(ChatResponse Response, bool IsLegacy)> CallAsync(IList<ChatMessage> prompt) =>
         client is JournaledChatClient journaled
@@ -80,7 +95,7 @@ internal sealed class ModelQuestion<T>
         return isLegacy ? Parse(response.Text) : StructuredOutput<T>.ValueIn(IsFrozen ? last : WithoutFence(last));
     }
 
-    private string? Read(JsonElement json, bool isLegacy)
+    private string? Read(JsonElement json, ReadRules rules)
     {
         value = default;
         if (!IsFrozen && json.ValueKind == JsonValueKind.Null && Nullable.GetUnderlyingType(typeof(T)) is not null)
@@ -88,7 +103,7 @@ internal sealed class ModelQuestion<T>
             return null;
         }
 
-        return AgentValue.TryRead(json, "answer", isLegacy ? ReadRules.Legacy : ReadRules.WholeGraph, out value, out var problem) ? null
+        return AgentValue.TryRead(json, "answer", rules, out value, out var problem) ? null
             : IsFrozen ? problem!.Message
             : ExpectedFormats.NamedIn(problem!.Message, StructuredOutput<T>.ValueSchema);
     }

@@ -30,6 +30,8 @@ internal sealed class ModelTries(
 
     private string Operation => routes[0].Forwarded?.Operation ?? (inner is EmbeddingCall ? EmbeddingCall.Operation : "chat");
 
+    private bool IsChecked => Check is { IsActive: true };
+
     private PromptSubject Subject => PromptHasher.Of(session).SubjectOf(inner, prompt, AgentOptions);
 
     /// <inheritdoc cref="Request.Form"/>
@@ -57,6 +59,7 @@ internal sealed class ModelTries(
                 {
                     Model = CallingAgent.Qualify(usable[0].To.Model),
                     Form = Form,
+                    IsChecked = session.Defaults.RecordsVerdicts && session.Policy.HasHistory && Operation == "chat" ? IsChecked : null,
                     Content = () => Divergence.NodeOf(new JournaledPrompt(parts.Value, PromptGap.None).ToJson()),
                     Prompt = session.ChangedPrompts is null || Operation != "chat" ? null : ForwardedOutline() ?? outline,
                     Body = forwarded?.Digest is var (digest, summary) ? new(digest, summary, Subject) : null,
@@ -68,13 +71,15 @@ internal sealed class ModelTries(
                     call.HasGivenParts = () => Stream is { HasBegun: true };
                     try
                     {
-                        return await TryEachAsync(
+                        var answered = await TryEachAsync(
                             found?.Value == call.Request.Key ? found! : new ModelKey(call.Request.Key!, call.Request.Hash!),
                             usable,
                             cause,
                             parts,
                             call.Token
                         );
+                        await (Check?.ReceiveAsync(call, answered) ?? Task.CompletedTask);
+                        return answered;
                     }
                     catch (OperationCanceledException)
                     {
@@ -86,7 +91,7 @@ internal sealed class ModelTries(
             );
             if (session.Scheduler.LastCompletion is { CancelledAfterMs: not null, Value: { } seen })
             {
-                Stream?.Replay(seen);
+                (Stream ?? Check?.Stream)?.Replay(seen);
             }
 
             var answer = await response;
@@ -225,7 +230,7 @@ internal sealed class ModelTries(
             {
                 Operation = Operation,
                 Tags = route.Tags,
-                Route = new CallRoute(route.Index, route.Backend, route.Endpoint, hasFallback, Check is null ? null : Check.ReportTo)
+                Route = new CallRoute(route.Index, route.Backend, route.Endpoint, hasFallback, IsChecked ? Check!.ReportTo : null)
                 {
                     Named = [.. routes.Select(one => one.Backend).OfType<string>()],
                 },

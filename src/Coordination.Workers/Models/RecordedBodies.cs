@@ -37,6 +37,15 @@ internal static class RecordedBodies
     public static JsonElement AnswerOf(EffectSession session, Request request) =>
         UntrustedJson.Parse(session.Find(request.Key!)?.Result) ?? default;
 
+    /// <inheritdoc cref="ReceivedAnswer.Recorded"/>
+    public static AnswerVerdict? VerdictOn(EffectSession session, Request request)
+    {
+        lock (session.Scheduler.Gate)
+        {
+            return ReceivedAnswer.VerdictOn(session.Scheduler.History.Find(request.Number)!);
+        }
+    }
+
     /// <summary>Whether a turn must learn from the prompt which of its effects the model has seen, which it does when a tool loop reaches its answer.</summary>
     public static bool EndsToolLoop(EffectSession session, Request request) =>
         session.UnansweredCalls is { IsEmpty: false }

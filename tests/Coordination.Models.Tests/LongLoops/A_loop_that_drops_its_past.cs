@@ -54,7 +54,8 @@ public sealed class A_loop_that_drops_its_past
             for (var round = Noted(context, sessions).Kept("round", 0); round < Rounds; )
             {
                 await context.Read("status", null, _ => Task.FromResult(++reads));
-                await foreach (var part in context.Model(model).GetStreamingResponseAsync("Is it urgent?"))
+                var asked = round % 2 == 0 ? model : model.WithCheck(_ => null);
+                await foreach (var part in context.Model(asked).GetStreamingResponseAsync("Is it urgent?"))
                     context.Publish(part.Text.Replace("Done.", $"{round} Done."));
                 await context.BudgetLeftAsync();
                 await context.WithTimeoutAsync(

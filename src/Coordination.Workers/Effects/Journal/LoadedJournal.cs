@@ -47,6 +47,7 @@ internal sealed class LoadedJournal(IReadOnlyList<JournalRecord> records, PastIn
         entry switch
         {
             Completion completion => [completion.Request],
+            AnswerVerdict verdict => [verdict.Request],
             Amendment amendment => amendment.Requests,
             Request { Replaces: { } replaced } request => [replaced, .. request.KeptEquals ?? []],
             Request request => request.KeptEquals ?? [],

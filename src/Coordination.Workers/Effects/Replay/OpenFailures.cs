@@ -39,13 +39,25 @@ internal sealed class OpenFailures
         get
         {
             var seen = Requests.Values.Where(state => state.Completion is not null).ToList();
-            var later = seen.GroupBy(state => state.Request.Scope, state => state.CompletedAfter)
+            var rejected = history
+                .Requests.Where(state => !state.IsWithdrawn)
+                .GroupBy(state => state.Request.Scope)
+                .SelectMany(LastRejected)
+                .ToList();
+            var later = seen.Concat(rejected)
+                .GroupBy(state => state.Request.Scope, state => state.CompletedAfter)
                 .Select(scope => (scope.Key, Since: scope.Min()))
                 .SelectMany(scope => history.InScope(scope.Key).Where(state => state.Number > scope.Since));
             var notDone = Requests.Values.Where(state =>
                 state is { Request.Kind: RequestKind.Effect, IsExcused: false } && !HasActed(state)
             );
-            Amendment[] all = [Of(AmendmentKind.Retry, seen), Of(AmendmentKind.FollowsRetry, later), Of(AmendmentKind.Excused, notDone)];
+            Amendment[] all =
+            [
+                Of(AmendmentKind.Retry, seen),
+                Of(AmendmentKind.FollowsRetry, later),
+                Of(AmendmentKind.Excused, notDone),
+                Of(AmendmentKind.Recheck, rejected),
+            ];
             return all.Where(amendment => amendment.Requests.Length > 0);
 
             static Amendment Of(AmendmentKind kind, IEnumerable<RequestState> states) =>
@@ -76,6 +88,12 @@ internal sealed class OpenFailures
             && !(state.Completion is not null && lastResult > state.CompletedAfter)
         );
     }
+
+    /// <summary>Returns the rejected answers that nothing builds on. A corrected check may accept them.</summary>
+    private IEnumerable<RequestState> LastRejected(IEnumerable<RequestState> scope) =>
+        scope.Reverse().TakeWhile(state => IsRejected(state) || !(HasActed(state) || HasLastingResult(state))).Where(IsRejected);
+
+    private static bool IsRejected(RequestState state) => state.Verdict?.Problem is not null;
 
     private bool HasFailed(RequestState state) =>
         state.Completion is null or { Threw: true, CancelledAfterMs: null }

@@ -126,7 +126,7 @@ internal sealed class PastSegments
                 case CallText text:
                     Link(segment, AtKey(text.Key));
                     break;
-                case not (Completion or Amendment or CallEvents):
+                case not (Completion or AnswerVerdict or Amendment or CallEvents):
                     segment.IsNeeded = true;
                     break;
             }
