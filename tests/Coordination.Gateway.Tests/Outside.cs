@@ -28,6 +28,15 @@ internal sealed class Outside : IDisposable
         return await JsonSerializer.DeserializeAsync<string>(client.GetStream());
     }
 
+    /// <summary>The same for code that cannot await.</summary>
+    public static string? Call(int port, params string[] request)
+    {
+        using var client = new TcpClient();
+        client.Connect(IPAddress.Loopback, port);
+        client.GetStream().Write([.. JsonSerializer.SerializeToUtf8Bytes(request), (byte)'\n']);
+        return JsonSerializer.Deserialize<string>(client.GetStream());
+    }
+
     public void Dispose() => listener.Dispose();
 
     /// <summary>Fails when the listener is disposed.</summary>

@@ -1,5 +1,6 @@
 // For clients, tools and a framework's agents that are defined at module level, and serve whichever step uses them.
 
+import type { CheckOptions } from './checks.ts'
 import { contexts, type Context } from './context.ts'
 import type { EffectClass } from './effects.ts'
 import { CoordinationError } from './errors.ts'
@@ -27,9 +28,15 @@ export function currentKey(): string {
 }
 
 /** Returns the options for a model's client, as `ctx.model` does. Outside a worker, the client calls the provider directly. */
-export function model(backend: string): ModelOptions {
-  const options = modelOptions(undefined, backend)
-  return { ...options, fetch: (input, init) => (isOutside() ? fetchDirectly(backend, input, init) : options.fetch(input, init)) }
+export function model(backend: string, options: CheckOptions = {}): ModelOptions {
+  const inside = modelOptions(undefined, backend, options)
+  const outside: ModelOptions['fetch'] = async (input, init) => {
+    if (!options.check) return fetchDirectly(backend, input, init)
+    throw new CoordinationError(
+      'The model has a check, which only a worker can enforce, so it was not called. Call it in a step, for example under a TestHost.',
+    )
+  }
+  return { ...inside, fetch: (input, init) => (isOutside() ? outside : inside.fetch)(input, init) }
 }
 
 /** Wraps a function as the `execute` of a framework's tool, as `ctx.tool` does. Outside a worker, the wrapper just calls it. */

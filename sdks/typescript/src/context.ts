@@ -1,4 +1,5 @@
 import type { Agent } from './agents.ts'
+import type { CheckOptions } from './checks.ts'
 import type { Contract } from './contracts.ts'
 import { Conversation } from './conversation.ts'
 import { argumentsOf, functionsOf, milliseconds, requireKnown, supplyFacts, toolMembers } from './effects.ts'
@@ -195,8 +196,8 @@ export class Context {
    *
    * @param backend The NAME in the gateway's variables `COORDINATION_MODEL_NAME_URL` and `_KEY`, in lower case.
    */
-  model(backend: string): ModelOptions {
-    return modelOptions(this.#start, backend)
+  model(backend: string, options: CheckOptions = {}): ModelOptions {
+    return modelOptions(this.#start, backend, options)
   }
 
   /**

@@ -1,5 +1,6 @@
 export { agent, type Agent, type AgentOptions, type AnyAgent, type Undo } from './agents.ts'
 export { currentContext, currentKey, model, tool } from './ambient.ts'
+export type { AnswerCheck, CheckOptions, ModelAnswer } from './checks.ts'
 export type { ActOptions, AskOptions, BudgetLeft, Caller, Context, Message, ReadOptions, StartOptions } from './context.ts'
 export { contract, type Contract } from './contracts.ts'
 export type { Conversation } from './conversation.ts'

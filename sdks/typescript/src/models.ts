@@ -1,12 +1,14 @@
 // Lets a provider's own client send its requests to the gateway, which journals and forwards them.
 
 import { AsyncResource } from 'node:async_hooks'
-import { InvalidRequest, Suspended } from './errors.ts'
+import { judging, type AnswerCheck, type CheckOptions } from './checks.ts'
+import { requireKnown } from './effects.ts'
+import { InvalidRequest, PermanentFailure, Suspended } from './errors.ts'
 import { Aborted } from './failures.ts'
 import type { JsonObject } from './json.ts'
 import { idHeaders, providerRecords, responseFor } from './model-errors.ts'
 import type { StartMessage } from './protocol.ts'
-import { activeScope, currentScope, type Pending, type Scope } from './scope.ts'
+import { activeScope, currentScope, mistake, type Pending, type Scope } from './scope.ts'
 import { toolsKnownTo } from './tools.ts'
 
 /** The options of `new OpenAI`, `new Anthropic`, and the AI SDK's `createOpenAI` and `createAnthropic`. */
@@ -33,14 +35,22 @@ const DEPLOYMENT = /^\/deployments\/([^/]+)/
 /** The clients cannot turn their timer off, and Node.js has no longer one. */
 const NEVER_MS = 2 ** 31 - 1
 
+/** The option `check` of the adapter that executes a step. It does not cover the calls inside a recorded tool. */
+export const adapterChecks = new WeakMap<Scope, AnswerCheck | undefined>()
+
 /** The gateway has the key, and it retries and limits each call. */
-export function modelOptions(start: StartMessage | undefined, backend: string): ModelOptions {
+export function modelOptions(start: StartMessage | undefined, backend: string, options: CheckOptions): ModelOptions {
+  // A check that is ignored would let every answer pass.
+  if (typeof options !== 'object' || !['function', 'undefined'].includes(typeof options.check))
+    throw mistake("Pass the check of a model's answer as { check: answer => ... }.")
+  requireKnown('A model', options, ['check'])
+  const { check } = options
   return {
     apiKey: 'unused',
     baseURL: 'http://gateway.invalid',
     maxRetries: 0,
     timeout: NEVER_MS,
-    fetch: (input, init = {}) => fetchThroughGateway(start, () => ({ backend, ...requestOf(input, init) }), init),
+    fetch: (input, init = {}) => fetchThroughGateway(start, () => ({ backend, check, ...requestOf(input, init) }), init),
   }
 }
 
@@ -50,21 +60,29 @@ export function modelOptions(start: StartMessage | undefined, backend: string): 
  */
 export async function fetchThroughGateway(
   start: StartMessage | undefined,
-  describe: () => ReturnType<typeof requestOf> & { backend?: string; address?: string },
+  describe: () => ReturnType<typeof requestOf> & { backend?: string; address?: string } & CheckOptions,
   init: RequestInit,
   onRefusal?: (error: unknown) => Promise<void>,
 ): Promise<Response> {
   try {
     init.signal?.throwIfAborted()
-    const { body, ...request } = describe()
+    const { body, check, ...request } = describe()
     const scope = currentScope(start)
-    const call = new Call(scope, { ...request, ...toolsKnownTo(scope.start) }, body, init.signal)
+    const call = new Call(scope, { ...request, ...toolsKnownTo(scope.start) }, body, init.signal, checksOf(scope, check))
     return await call.response('x-stainless-lang' in request.headers)
   } catch (error) {
     if (init.signal?.aborted) throw error
     if (onRefusal && !providerRecords.has(error as object)) await onRefusal(error)
     return responseFor(error, new Headers(init.headers), activeScope()?.signal)
   }
+}
+
+function checksOf(scope: Scope, own: AnswerCheck | undefined): AnswerCheck[] {
+  const checks = [own, adapterChecks.get(scope)].filter(check => check !== undefined)
+  if (checks.length === 0 || scope.start?.checksAnswers) return checks
+  const refusal = new PermanentFailure("This gateway cannot check a model's answer. Upgrade the coordination command.")
+  scope.endWith(refusal)
+  throw refusal
 }
 
 /** Splits a URL's path into the base that a client takes, and the part that names a model's API. */
@@ -100,10 +118,12 @@ class Call {
   #isClosed = false
   #wake: (() => void) | undefined
 
-  constructor(scope: Scope, request: JsonObject, body: string, signal: AbortSignal | null | undefined) {
+  constructor(scope: Scope, request: JsonObject, body: string, signal: AbortSignal | null | undefined, checks: AnswerCheck[]) {
     this.#signal = signal
-    this.#pending = scope.open('model', request, {
+    const isChecked = checks.length > 0
+    this.#pending = scope.open('model', isChecked ? { ...request, check: true } : request, {
       body,
+      ...(isChecked && { functions: { check: judging(checks) } }),
       onPart: (text, requestId) => {
         if (request.format === 'embeddings') return void this.#head.push(text)
         this.#pending.hasParts = true

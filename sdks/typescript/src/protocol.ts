@@ -26,6 +26,8 @@ export interface StartMessage extends ScopeMessage {
   conversation?: unknown
   defaults?: string
   behaviors?: string[]
+  /** Set if the gateway knows the `check` of a model call. */
+  checksAnswers?: boolean
   runId: string
   rootRunId: string
   stepId: string

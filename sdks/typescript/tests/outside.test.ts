@@ -94,3 +94,7 @@ test('a live worker marks its process and its children', async ({ onTestFinished
   expect(process.env.COORDINATION_WORKER).toBe('1')
   expect(() => pay({ id: 'a' })).toThrow('outside its step')
 })
+
+test('a model with a check is not called', async () => {
+  await expect(model('local', { check: () => null }).fetch('http://gateway.invalid/responses')).rejects.toThrow('only a worker can enforce')
+})

@@ -109,7 +109,9 @@ internal sealed class ModelBackends : IDisposable
     }
 
     private static IChatClient Checked(IChatClient client, WireCall call) =>
-        call.Schema is null ? client : new CheckedChatClient(client, StructuredAnswers.RecordedProblem) { StreamsLive = true };
+        call is { Schema: null, Check: null }
+            ? client
+            : new CheckedChatClient(client, StructuredAnswers.RecordedProblem) { StreamsLive = call.Check is null, Remote = call.Check };
 
     private PermanentFailure Unknown(string name)
     {

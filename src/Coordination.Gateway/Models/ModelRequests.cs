@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using System.Text.Json.Nodes;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Gateway;
@@ -19,6 +20,8 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
     }
 
     public bool TryRecognize(RemoteRequest request) => request.Op == "model" && RecognizedCalls.TryRecognize(request);
+
+    public void Describe(RemoteExecution execution, JsonObject start) => start["checksAnswers"] = true;
 
     private static ClientOptions OptionsOf(RemoteRequest request)
     {
@@ -85,12 +88,12 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
         var wire = new WireRequest(WireFormat.Named(json.Text("format")), bytes, request.Execution.State(() => new KnownMessages()));
         ToolContainment.RequireExempt(session, wire.ToolsOtherThan(json.Texts("guardedTools")));
         var options = OptionsOf(request);
+        var userAgent = options.Headers.FirstOrDefault(header => header.Name == "user-agent").Value;
         if (session.Defaults.JudgesOfferedTools)
         {
             OfferedTools.RequirePure(
                 session,
-                wire.Functions(options.Headers.FirstOrDefault(header => header.Name == "user-agent").Value)
-                    .Except(json.Texts("wrappedTools")),
+                wire.Functions(userAgent).Except(json.Texts("wrappedTools")),
                 "Wrap its function with ctx.tool under this name, before the model is called. "
                     + "If it only calls the context or has no function, name it as 'pure' in the agent's option tools."
             );
@@ -112,6 +115,7 @@ internal sealed class ModelRequests(ModelBackends backends) : IRequestHandler
         var call = new WireCall(wire, options)
         {
             Schema = session.Defaults.RepairsStructuredOutput ? wire.AnswerSchema : null,
+            Check = json.Flag("check") && wire.Format.Generates ? new ProgramCheck(request, wire, userAgent).JudgeAsync : null,
             Seen = session.Defaults.HonorsClientOptions ? relay.Seen : null,
             Digest = request.Body is null || answered is null ? null : (RecognizedCalls.DigestOf(request), wire.Summary(answered)),
             Recorded = request.Recorded,

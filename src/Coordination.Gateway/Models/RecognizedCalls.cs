@@ -27,7 +27,7 @@ internal static class RecognizedCalls
         if (
             RecordedBodies.Recognize(session, DigestOf(request)) is not { Body.Summary.ValueKind: JsonValueKind.Object } recorded
             || RecordedBodies.EndsToolLoop(session, recorded)
-            || MayBeRepaired(session, recorded)
+            || MayBeRepaired(session, recorded, request.Json.Flag("check"))
         )
         {
             return false;
@@ -38,7 +38,12 @@ internal static class RecognizedCalls
     }
 
     /// <summary>The prompt that asks for a repair begins with the body's messages.</summary>
-    private static bool MayBeRepaired(EffectSession session, Request recorded) =>
+    private static bool MayBeRepaired(EffectSession session, Request recorded, bool hasCheck) =>
+        RecordedBodies.VerdictOn(session, recorded) is { } verdict
+            ? verdict.Problem is not null
+            : hasCheck || MayMissSchema(session, recorded);
+
+    private static bool MayMissSchema(EffectSession session, Request recorded) =>
         recorded.Body!.Summary.Member("response_format") is not null
         && RecordedBodies.AnswerOf(session, recorded).Member("additionalProperties") is var properties
         && (properties is null || properties.Value.Member(StructuredAnswers.Property) is not null);

@@ -84,19 +84,31 @@ internal sealed class RemoteRequest(RemoteScope scope, JsonElement json, Cancell
     /// <summary>Returns what has the program validate an answer or a payload before it is recorded; null if the request offers no check.</summary>
     public Func<JsonElement, Task<string?>>? Check() => json.Flag("check") ? CheckAsync : null;
 
-    private async Task<string?> CheckAsync(JsonElement value)
-    {
-        var call = new JsonObject
+    /// <summary>Returns what the program's check finds wrong with a model's answer; null if nothing.</summary>
+    public async Task<string?> CheckAnswerAsync(JsonObject answer, CancellationToken cancellationToken) =>
+        FaultIn(await RemoteScope.CheckAnswerAsync(Execution, CheckOf(answer), cancellationToken));
+
+    private async Task<string?> CheckAsync(JsonElement value) =>
+        FaultIn(
+            await RemoteScope.RunAsync(
+                Execution,
+                CheckOf(JsonSerializer.SerializeToNode(value)),
+                isCall: true,
+                Context.Session.Settings.Stop
+            )
+        );
+
+    private static string? FaultIn(JsonElement verdict) => verdict.TextOrNull("fault") is { } fault ? Text.Bounded(fault, 500) : null;
+
+    private JsonObject CheckOf(JsonNode? value) =>
+        new()
         {
             ["type"] = "call",
             ["of"] = scope.Id,
             ["request"] = Id,
             ["function"] = "check",
-            ["value"] = JsonSerializer.SerializeToNode(value),
+            ["value"] = value,
         };
-        var verdict = await RemoteScope.RunAsync(Execution, call, isCall: true, Context.Session.Settings.Stop);
-        return verdict.TextOrNull("fault") is { } fault ? Text.Bounded(fault, 500) : null;
-    }
 
     /// <summary>Sends a message about this request, which opens no activation.</summary>
     public void Send(string type, JsonObject members)

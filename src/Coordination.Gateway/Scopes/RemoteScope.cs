@@ -59,20 +59,28 @@ internal sealed class RemoteScope
     /// <summary>Fires when the code has returned a value. That aborts a read which has lost a race, so that the step need not wait for it.</summary>
     public CancellationToken Returned => returned.Token;
 
+    private bool IsAnswerCheck { get; init; }
+
     /// <summary>Sends the message that starts a scope, and returns the value with which its code returns.</summary>
-    public static async Task<JsonElement> RunAsync(RemoteExecution execution, JsonObject opening, bool isCall, CancellationToken stop)
+    public static Task<JsonElement> RunAsync(RemoteExecution execution, JsonObject opening, bool isCall, CancellationToken stop) =>
+        new RemoteScope(execution, isCall, stop).RunAsync(opening);
+
+    /// <summary>The same for the check of a model's answer. It may make no request, and its error counts like one of the agent's own code.</summary>
+    public static Task<JsonElement> CheckAnswerAsync(RemoteExecution execution, JsonObject opening, CancellationToken stop) =>
+        new RemoteScope(execution, isCall: true, stop) { IsAnswerCheck = true }.RunAsync(opening);
+
+    private async Task<JsonElement> RunAsync(JsonObject opening)
     {
-        var scope = new RemoteScope(execution, isCall, stop);
         if (!isCall)
         {
-            execution.Program.Unstarted.Add(scope.Id, stop);
+            Execution.Program.Unstarted.Add(Id, stop);
         }
 
-        var hold = scope.scheduler?.HoldActivation();
-        scope.queue.Post(() => scope.Begin(new Activation(opening, After: 0, hold)));
-        using var stopping = stop.UnsafeRegister(_ => scope.queue.Post(scope.Stop), null);
-        using var ending = execution.Program.Ended.UnsafeRegister(_ => scope.queue.Post(scope.Stop), null);
-        return await scope.result.Task;
+        var hold = scheduler?.HoldActivation();
+        queue.Post(() => Begin(new Activation(opening, After: 0, hold)));
+        using var stopping = stop.UnsafeRegister(_ => queue.Post(Stop), null);
+        using var ending = Execution.Program.Ended.UnsafeRegister(_ => queue.Post(Stop), null);
+        return await result.Task;
     }
 
     /// <inheritdoc cref="RemoteRequest.Await"/>
@@ -253,7 +261,15 @@ internal sealed class RemoteScope
 
     private void Dispatch(RemoteRequest request)
     {
-        if (request.Op == "cancel")
+        if (IsAnswerCheck)
+        {
+            var error =
+                request.Op != "return" ? RunningCheck.Refusal()
+                : request.Json.Member("error") is { } json ? Execution.Errors.Read(json, isCall: false, stop)
+                : null;
+            Finish("finished", error, request.Json.Value("value"));
+        }
+        else if (request.Op == "cancel")
         {
             open.GetValueOrDefault(request.Json.Count("target") ?? 0)?.Cancel();
         }

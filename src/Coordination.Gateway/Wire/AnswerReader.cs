@@ -20,7 +20,7 @@ internal sealed class AnswerReader(WireFormat format)
     private string? tier;
     private int searches;
     private bool hasHostedTool;
-    private bool isUnanswered;
+    private bool isRefused;
 
     /// <summary>Null until the provider has ended the answer without an error.</summary>
     public ChatFinishReason? Finish { get; private set; }
@@ -28,9 +28,12 @@ internal sealed class AnswerReader(WireFormat format)
     /// <summary>Whether a tool call has begun. The program must not see it, or what follows, before the answer is recorded.</summary>
     public bool HasCall { get; private set; }
 
+    /// <summary>Whether the client must send the answer back for the model to go on.</summary>
+    public bool IsPaused { get; private set; }
+
     /// <summary>The text that a client would parse; null if the model has refused, was cut off, or is not done yet.</summary>
     public string? FinalText =>
-        HasCall || isUnanswered || (Finish ?? ChatFinishReason.Stop) != ChatFinishReason.Stop ? null : $"{finalText}";
+        HasCall || IsPaused || isRefused || (Finish ?? ChatFinishReason.Stop) != ChatFinishReason.Stop ? null : $"{finalText}";
 
     /// <summary>Whether the stream has ended inside a tool call's arguments, without a finish reason that explains it.</summary>
     public bool HasCutCall =>
@@ -165,7 +168,7 @@ internal sealed class AnswerReader(WireFormat format)
             ReadChoice(choice);
         }
 
-        isUnanswered |= answer.At("stop_reason").AsString() is "pause_turn" or "compaction";
+        IsPaused |= answer.At("stop_reason").AsString() is "pause_turn" or "compaction";
         Finish ??= FinishOf(
             ChoiceOf(answer).At("finish_reason").AsString()
                 ?? answer.At("stop_reason").AsString()
@@ -187,7 +190,8 @@ internal sealed class AnswerReader(WireFormat format)
         }
 
         hasHostedTool |= BillableParts.IsUnpricedItem(type, item.At("name").AsString());
-        isUnanswered |= type == "mcp_approval_request" || item.At("content").AsItems().Any(part => part.At("type").AsString() == "refusal");
+        IsPaused |= type == "mcp_approval_request";
+        isRefused |= item.At("content").AsItems().Any(part => part.At("type").AsString() == "refusal");
         HasCall |= type == "tool_use" || item.At("call_id").AsString() is not null;
         if (type == "text")
         {
@@ -205,7 +209,7 @@ internal sealed class AnswerReader(WireFormat format)
         HasCall |= message.At("tool_calls").AsItems().Any() || message.Member("function_call") is not null;
         if (choice.At("index").AsInteger() is null or 0)
         {
-            isUnanswered |= TextOf(message.At("refusal")) is not null;
+            isRefused |= TextOf(message.At("refusal")) is not null;
             finalText.Append(WireContents.TextOf(message.At("content")));
         }
     }

@@ -14,13 +14,18 @@ internal static class OfferedFunctions
     public static IEnumerable<string> In(JsonElement body, string? userAgent)
     {
         var functions = All(body);
-        var isExtraction =
-            functions.Count == 1
-            && body.At("tool_choice").At("type").AsString() is "function" or "tool"
-            && !RunForcedCalls.Any(start => userAgent?.StartsWith(start, StringComparison.Ordinal) is true);
-        return isExtraction
+        return IsExtraction(body, functions, userAgent)
             ? []
             : functions.Where(function => !IsBuiltIn(function)).Select(function => function.At("name").AsString()).OfType<string>();
+    }
+
+    /// <summary>Returns the names of the functions whose arguments are the model's structured output.</summary>
+    public static IEnumerable<string> ForOutput(JsonElement body, string? userAgent)
+    {
+        var functions = All(body);
+        return (IsExtraction(body, functions, userAgent) ? functions : functions.Where(IsOutput))
+            .Select(function => function.At("name").AsString())
+            .OfType<string>();
     }
 
     /// <summary>Returns the names of the functions that take arguments.</summary>
@@ -31,6 +36,11 @@ internal static class OfferedFunctions
             .OfType<string>();
 
     private static List<JsonElement> All(JsonElement body) => [.. FunctionsIn(body.At("tools")), .. body.At("functions").AsItems()];
+
+    private static bool IsExtraction(JsonElement body, List<JsonElement> functions, string? userAgent) =>
+        functions.Count == 1
+        && body.At("tool_choice").At("type").AsString() is "function" or "tool"
+        && !RunForcedCalls.Any(start => userAgent?.StartsWith(start, StringComparison.Ordinal) is true);
 
     private static JsonElement ParametersOf(JsonElement function) =>
         function.At("parameters") is { ValueKind: JsonValueKind.Object } given ? given : function.At("input_schema");
@@ -55,10 +65,16 @@ internal static class OfferedFunctions
         return IsHandoff(name, description, parameters)
             // An agent as a tool of OpenAI Agents in Python. Its own requests are journaled and judged.
             || parameters.At("title").AsString() == "AgentAsToolInput"
-            // The structured output of the AI SDK for Anthropic, and that of Pydantic AI.
-            || (name, description) is ("json", "Respond with a JSON object.")
-            || name.StartsWith("final_result", StringComparison.Ordinal);
+            || IsOutput(function);
     }
+
+    /// <summary>Whether it is the structured output of the AI SDK for Anthropic, or that of Pydantic AI.</summary>
+    private static bool IsOutput(JsonElement function) =>
+        function.At("name").AsString() is { } name
+        && (
+            (name, function.At("description").AsString()) is ("json", "Respond with a JSON object.")
+            || name.StartsWith("final_result", StringComparison.Ordinal)
+        );
 
     /// <summary>Whether it has the description of OpenAI Agents, or the usual name and no parameters. A transfer of money has some.</summary>
     private static bool IsHandoff(string name, string description, JsonElement parameters) =>

@@ -16,6 +16,9 @@ internal sealed record WireCall(WireRequest Request, ClientOptions Options)
     /// <summary>The schema that the gateway validates; null if it validates none.</summary>
     public JsonElement? Schema { get; init; }
 
+    /// <inheritdoc cref="CheckedChatClient.Remote"/>
+    public Func<ChatResponse, CancellationToken, Task<RemoteVerdict>>? Check { get; init; }
+
     /// <inheritdoc cref="ForwardedCall.Seen"/>
     public Func<string?>? Seen { get; init; }
 
@@ -64,6 +67,11 @@ internal sealed class WireChatClient(HttpClient http, ModelServer server, WireCa
         if (call.Recorded is not null)
         {
             throw new PermanentFailure("A replay has recognized a model call whose answer the journal does not have.");
+        }
+
+        if (call.Check is not null && Request.Results > 1)
+        {
+            throw new PermanentFailure("A check judges one answer, and the request asks for several. Remove 'n', or the check.");
         }
 
         call.CheckOptions?.Invoke();

@@ -31,6 +31,7 @@ internal sealed class WireRequest
     /// <summary>The request. If it has a list of messages, that list is empty here.</summary>
     private readonly JsonElement body;
     private readonly WireMessage[] items;
+    private int? messageCount;
 
     /// <exception cref="ArgumentException">The gateway cannot journal such a request.</exception>
     public WireRequest(WireFormat format, byte[] json, KnownMessages known)
@@ -95,7 +96,9 @@ internal sealed class WireRequest
 
     /// <summary>Returns the rejected answer and the repair prompt that the engine has added to <see cref="Messages"/>, if any.</summary>
     public List<ChatMessage> RepairIn(IEnumerable<ChatMessage> prompt) =>
-        AnswerSchema is null ? [] : [.. prompt.Skip(Messages().Count).Where(message => !string.IsNullOrWhiteSpace(message.Text))];
+        Format.Generates
+            ? [.. prompt.Skip(messageCount ??= Messages().Count).Select(AsText).Where(message => !string.IsNullOrWhiteSpace(message.Text))]
+            : [];
 
     /// <inheritdoc cref="ForwardedCall.PromptBytes"/>
     public long SizeOf(IList<ChatMessage> prompt) =>
@@ -166,6 +169,9 @@ internal sealed class WireRequest
     /// <inheritdoc cref="OfferedFunctions"/>
     public IEnumerable<string> Functions(string? userAgent) => Format.Generates ? OfferedFunctions.In(body, userAgent) : [];
 
+    /// <inheritdoc cref="OfferedFunctions.ForOutput"/>
+    public IEnumerable<string> OutputFunctions(string? userAgent) => OfferedFunctions.ForOutput(body, userAgent);
+
     /// <inheritdoc cref="OfferedFunctions.WithParameters"/>
     public IEnumerable<string> FunctionsWithParameters() => Format.Generates ? OfferedFunctions.WithParameters(body) : [];
 
@@ -202,6 +208,12 @@ internal sealed class WireRequest
         var added = ListPlace.In(frame, Format.PromptMember)!;
         return added.Replace(frame, [.. bytes.AsSpan(list!.Inside), .. repair is [] ? ""u8 : ","u8, .. frame.AsSpan(added.Inside)]);
     }
+
+    /// <summary>A rejected call of a function is structured output. Providers would want a result for it, so the model sees only its arguments.</summary>
+    private static ChatMessage AsText(ChatMessage message) =>
+        message.Contents.OfType<FunctionCallContent>().FirstOrDefault() is { } output
+            ? new(message.Role, FinalAnswer.TextOf(output))
+            : message;
 
     /// <summary>All three formats accept this form.</summary>
     private static JsonObject MessageOf(ChatMessage message) => new() { ["role"] = message.Role.Value, ["content"] = message.Text };

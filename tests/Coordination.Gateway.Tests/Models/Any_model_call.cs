@@ -67,12 +67,17 @@ public sealed class Any_model_call(ModelHosts hosts)
     public async Task Is_the_same_through_the_gateway(string sdk, bool usesAiSdk)
     {
         var (host, random) = (await hosts.OfAsync(sdk), new Random(sdk.Length));
+        var checks = new Random(usesAiSdk ? 0 : sdk.Length);
         // The AI SDK ignores x-should-retry.
         var behaviours = Behaviours.Where(one => !(usesAiSdk && one.Retries)).ToArray();
         foreach (var behaviour in Enumerable.Repeat(behaviours, TestSize.Of(1, 8)).SelectMany(all => all))
         {
             if (Enumerable.Range(0, 100).Select(_ => Generate(random, usesAiSdk)).FirstOrDefault(behaviour.Applies) is { } call)
-                await CompareAsync(host, call with { StopsAt = behaviour.StopsAt }, behaviour);
+            {
+                // A check that accepts the answer changes nothing, but it waits for the end of a stream.
+                var isChecked = behaviour.StopsAt is null && checks.Next(3) == 0;
+                await CompareAsync(host, call with { StopsAt = behaviour.StopsAt, Checks = isChecked }, behaviour);
+            }
         }
     }
 

@@ -27,6 +27,9 @@ internal sealed record ClientCall(string Route, bool Streams = false)
     /// <summary>The client's own retries.</summary>
     public int Retries { get; init; }
     public bool Parses { get; init; }
+
+    /// <summary>Whether a check rejects each answer that has the word "wrong", and quotes it.</summary>
+    public bool Checks { get; init; }
     public bool Catches { get; init; } = true;
 
     /// <summary>Whether a read's function makes the call.</summary>

@@ -18,6 +18,8 @@ public abstract class Language(string[]? command) : IAsyncLifetime, ILoggerProvi
 
     internal CoordinationTestHost Host { get; private set; } = null!;
 
+    internal ScriptedModels Models { get; } = new();
+
     /// <summary>The warnings that the engine has logged.</summary>
     internal ConcurrentQueue<string> Warnings { get; } = new();
 
@@ -30,6 +32,7 @@ public abstract class Language(string[]? command) : IAsyncLifetime, ILoggerProvi
             coordination =>
             {
                 coordination.Services.AddSingleton<ILoggerProvider>(this).AddStrictChecks();
+                Models.AddTo(coordination.Services);
                 coordination.AddConsensus(consensus =>
                 {
                     Array.ForEach(Voters, name => consensus.Voters.Add(new VoterProfile { Name = name, Family = name }));
@@ -48,6 +51,7 @@ public abstract class Language(string[]? command) : IAsyncLifetime, ILoggerProvi
     public async ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
+        await using var models = Models;
         await using var ending = program;
         await Host.DisposeAsync();
     }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Mcp;
+using Coordination.Testing.Providers;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -33,7 +34,9 @@ internal enum Verdict
 }
 
 /// <summary>Executes the scripts of the conformance suite. <c>script.py</c> and <c>script.ts</c> are the same program.</summary>
-internal sealed class ScriptAgent([FromKeyedServices("mail")] PinnedServer mail, RunClient runs) : IAgent<Script, string[]>, IUndoingAgent
+internal sealed class ScriptAgent([FromKeyedServices("mail")] PinnedServer mail, RunClient runs, ScriptedProvider provider)
+    : IAgent<Script, string[]>,
+        IUndoingAgent
 {
     public static readonly AgentContract<Script, string[]> Contract = new("script");
     private static readonly AgentContract<Account, int> Counter = new("counter");
@@ -158,6 +161,8 @@ internal sealed class ScriptAgent([FromKeyedServices("mail")] PinnedServer mail,
                 return null;
             case "receive":
                 return await ReceiveAsync(context, token);
+            case "model":
+                return await new CheckedModel(provider, port, context).AskAsync(name);
             case "report":
                 context.Publish(name);
                 await context.ReportProgressAsync(50, name, token);

@@ -12,6 +12,7 @@ from .agents import Agent, AgentOptions, agent
 from .ambient import current_context, model, tool
 from .backends import Backend
 from .callers import Caller
+from .checks import AnswerCheck, ModelAnswer
 from .context import BudgetLeft, Context, Message
 from .contracts import Contract, Model, contract
 from .conversation import Conversation
@@ -33,6 +34,7 @@ from .voting import Argument, Veto, Vote, VoteQuestion, Voter, voter
 __all__ = [
     "Agent",
     "AgentOptions",
+    "AnswerCheck",
     "Argument",
     "Backend",
     "BallotChoice",
@@ -59,6 +61,7 @@ __all__ = [
     "McpTool",
     "Message",
     "Model",
+    "ModelAnswer",
     "PastEffect",
     "PermanentFailure",
     "Probe",

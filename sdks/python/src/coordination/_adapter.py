@@ -15,6 +15,7 @@ from ._tools import Declaration, known_to, names_in
 from ._unrecorded import AgentState
 from .adapters import Answer, DurableOptions, Effect
 from .agents import Agent, AgentOptions, agent
+from .checks import _require
 from .context import Context
 from .contracts import Contract
 from .effects import EffectClass
@@ -42,6 +43,7 @@ class Adapter:
             raise TypeError(f"The tool {twice[0]!r} is listed twice among reads, effects and unrecorded.")
         if not callable(options.get("context") or dict):
             raise TypeError("The option context is a function that makes the context, such as its class.")
+        _require(options.get("check"))
         self.contract = contract
         self.options = options
         self.tools = {name: declaration(name, "pure") for name in reads}

@@ -46,7 +46,12 @@ class RecordedSend:
 def needs_no_record(tool: BaseTool) -> bool:
     """Whether it is a handoff, or has no function, as for structured output. A transfer of money has parameters."""
     is_handoff = tool.name.startswith(("transfer_to_", "transfer_back_to_")) and not tool.args
-    return is_handoff or (type(tool) is StructuredTool and not (tool.func or tool.coroutine))
+    return is_handoff or is_output(tool)
+
+
+def is_output(tool: BaseTool) -> bool:
+    """Whether it has no function, so that its arguments are the model's structured output."""
+    return type(tool) is StructuredTool and not (tool.func or tool.coroutine)
 
 
 @functools.cache

@@ -13,10 +13,11 @@ from typing import Any, Literal, TypeAlias
 
 from . import _direct, _model_errors
 from ._json import JsonObject, milliseconds
-from ._scope import SCOPE, current_scope
+from ._scope import SCOPE, Function, current_scope, end_step
 from ._threads import wait_for_step
 from ._tools import known_to
-from .errors import Failure, InvalidRequest
+from .checks import AnswerCheck, _judging, _require
+from .errors import CoordinationError, Failure, InvalidRequest, PermanentFailure
 
 ModelClient: TypeAlias = Literal["openai", "anthropic", "langchain_openai"]
 
@@ -33,17 +34,18 @@ DEPLOYMENT = re.compile(r"/deployments/([^/]+)")
 """Azure's client begins each path with it."""
 
 
-def client_options(backend: str, client: ModelClient | None) -> dict[str, Any]:
+def client_options(backend: str, client: ModelClient | None, check: AnswerCheck | None) -> dict[str, Any]:
     """The gateway has the key, and it retries and limits each call."""
+    _require(check)
     client = client or ("anthropic" if backend == "anthropic" else "openai")
     if client not in ("openai", "anthropic", "langchain_openai"):
         raise ValueError(f"The client must be 'openai', 'anthropic' or 'langchain_openai', not {client!r}.")
     http = _http_library("anthropic" if client == "anthropic" else "openai")
     options = {"api_key": "unused", "base_url": BASE_URL, "max_retries": 0, "timeout": None}
     target = {"backend": backend}
-    asynchronous = _client_type(http)(transport=Transport(target, http), timeout=None, trust_env=False)
+    asynchronous = _client_type(http)(transport=Transport(target, http, check), timeout=None, trust_env=False)
     if client == "langchain_openai":
-        blocking = http.Client(transport=BlockingTransport(target, http), trust_env=False)
+        blocking = http.Client(transport=BlockingTransport(target, http, check), trust_env=False)
         return options | {"http_async_client": asynchronous, "http_client": blocking}
     return options | {"http_client": asynchronous}
 
@@ -74,14 +76,19 @@ def _client_type(http: Any) -> Any:
 class _Call:
     """One request to the gateway, with the parts of its answer that the client has not read."""
 
-    def __init__(self, request: JsonObject, body: bytes, translate: Callable[[Failure], Failure]) -> None:
+    def __init__(
+        self, request: JsonObject, body: bytes, translate: Callable[[Failure], Failure], check: AnswerCheck | None
+    ) -> None:
         self._translate = translate
         self._parts: deque[JsonObject] = deque()
         self._changed = asyncio.Event()
         self._head: deque[JsonObject] = deque()
         """The parts of a large batch of embeddings, which are no stream."""
         on_part = self._head.append if request["format"] == "embeddings" else self._add
-        self._pending = current_scope().open("model", request, on_part=on_part, body=body)
+        functions = _checking(check)
+        if functions:
+            request = request | {"check": True, "outputTools": current_scope().start.get("outputTools") or None}
+        self._pending = current_scope().open("model", request, functions=functions, on_part=on_part, body=body)
         self._pending.future.add_done_callback(lambda _: self._changed.set())
 
     async def begin(self) -> dict[str, str]:
@@ -145,6 +152,27 @@ class _Call:
         self._changed.set()
 
 
+def _checking(own: AnswerCheck | None) -> dict[str, Function]:
+    """Return the functions of a request. An adapter's check does not cover the calls inside a recorded tool."""
+    scope = current_scope()
+    execution = scope.start.get("adapter") if scope.is_step else None
+    checks = [one for one in (own, execution and execution.adapter.options.get("check")) if one is not None]
+    if checks and not scope.start.get("checksAnswers"):
+        end_step(PermanentFailure("This gateway cannot check a model's answer. Upgrade the coordination command."))
+    return {"check": _judging(checks)} if checks else {}
+
+
+def _is_direct(check: AnswerCheck | None) -> bool:
+    """Whether the call goes straight to the provider."""
+    is_outside = SCOPE.get() is None and not _direct.is_in_worker()
+    if is_outside and check is not None:
+        raise CoordinationError(
+            "The model has a check, which only a worker can enforce, so it was not called. "
+            "Call it in a step, for example under a TestHost."
+        )
+    return is_outside
+
+
 def _describe(request: Any) -> JsonObject:
     """Report the whole request. The gateway decides which options may reach the provider."""
     path = request.url.path
@@ -171,18 +199,19 @@ def _describe(request: Any) -> JsonObject:
 class Transport:
     """An asynchronous transport for either HTTP library."""
 
-    def __init__(self, target: JsonObject, http: Any) -> None:
+    def __init__(self, target: JsonObject, http: Any, check: AnswerCheck | None = None) -> None:
         self._target = target
         self._http = http
+        self._check = check
 
     async def handle_async_request(self, request: Any) -> Any:
-        if SCOPE.get() is None and not _direct.is_in_worker():
+        if _is_direct(self._check):
             return await _direct.send(self._http, request, self._target["backend"])
         call_type, failed_type = _types_for(self._http)
         package = "anthropic" if request.url.path.startswith("/v1/messages") else "openai"
         translate = partial(_model_errors.of_client, package=package, http=self._http, request=request)
         try:
-            call = call_type(_describe(request) | self._target, await request.aread(), translate)
+            call = call_type(_describe(request) | self._target, await request.aread(), translate, self._check)
             headers = await call.begin()
         except Failure as failure:
             return failed_type(translate(failure))
@@ -201,12 +230,13 @@ class Transport:
 class BlockingTransport:
     """Serves a synchronous client in a thread of an adapter's step. A stream arrives there as a whole."""
 
-    def __init__(self, target: JsonObject, http: Any) -> None:
+    def __init__(self, target: JsonObject, http: Any, check: AnswerCheck | None = None) -> None:
         self._target = target
         self._http = http
+        self._check = check
 
     def handle_request(self, request: Any) -> Any:
-        if SCOPE.get() is None and not _direct.is_in_worker():
+        if _is_direct(self._check):
             return _direct.send_blocking(self._http, request, self._target["backend"])
         try:
             return wait_for_step(partial(self._whole, request), "A model call")
@@ -214,7 +244,7 @@ class BlockingTransport:
             return _types_for(self._http)[1](failure)
 
     async def _whole(self, request: Any) -> Any:
-        response = await Transport(self._target, self._http).handle_async_request(request)
+        response = await Transport(self._target, self._http, self._check).handle_async_request(request)
         if response.status_code != 200:
             return response
         return self._http.Response(200, headers=response.headers, content=await response.aread())

@@ -7,6 +7,7 @@ from pydantic import Field
 
 from ._json import Duration
 from .agents import AgentOptions
+from .checks import AnswerCheck
 from .contracts import Model
 from .effects import EffectClass, EffectOptions
 
@@ -48,6 +49,8 @@ class DurableOptions(AgentOptions, total=False):
     """Makes the framework's context for a new conversation. It may take the step's `Context`, and is called often."""
     backend: str
     """The backend of all model calls. By default, the address of each call chooses it."""
+    check: AnswerCheck
+    """Judges the final answers of all agents, as in `Context.model`, except those inside a read or an effect."""
     stream: bool
     """Whether the agent streams, and publishes its text in the live feed."""
     run_options: Mapping[str, Any]

@@ -6,6 +6,7 @@ from typing import Any, TypeAlias, Unpack, overload
 from . import _models, _tools
 from ._json import Duration
 from ._scope import current_scope
+from .checks import AnswerCheck
 from .context import Context
 from .effects import EffectClass, EffectOptions
 
@@ -18,9 +19,11 @@ def current_context() -> Context:
     return context
 
 
-def model(backend: str, *, client: _models.ModelClient | None = None) -> dict[str, Any]:
+def model(
+    backend: str, *, client: _models.ModelClient | None = None, check: AnswerCheck | None = None
+) -> dict[str, Any]:
     """Return the options for a model's client, as `Context.model` does. Outside a worker, it calls the provider."""
-    return _models.client_options(backend, client)
+    return _models.client_options(backend, client, check)
 
 
 @overload

@@ -18,6 +18,7 @@ from ._runs import BallotChoice, Option
 from ._scope import AFTER, SCOPE, current_scope
 from ._unrecorded import IS_ALLOWED
 from .callers import Caller
+from .checks import AnswerCheck
 from .contracts import Contract
 from .conversation import Conversation
 from .effects import EffectClass, EffectOptions, Happened, Probe
@@ -110,7 +111,9 @@ class Context:
             )
         return self._conversation
 
-    def model(self, backend: str, *, client: _models.ModelClient | None = None) -> dict[str, Any]:
+    def model(
+        self, backend: str, *, client: _models.ModelClient | None = None, check: AnswerCheck | None = None
+    ) -> dict[str, Any]:
         """Return the options for a model's asynchronous client: `AsyncOpenAI(**ctx.model("openai"))`.
 
         The gateway journals, retries, limits and charges the client's calls. One that fails raises `EffectFailure`.
@@ -118,8 +121,10 @@ class Context:
         Args:
             backend: The NAME in the gateway's variables `COORDINATION_MODEL_NAME_URL` and `_KEY`, in lower case.
             client: The package that gets the options. The default is `anthropic` for that backend, or else `openai`.
+            check: Judges each final answer, and returns what is wrong with it or None. After a rejected answer, the
+                model is told why and asked once more, and then its fallback. It must not call the context.
         """
-        return _models.client_options(backend, client)
+        return _models.client_options(backend, client, check)
 
     def tool(
         self,

@@ -69,6 +69,7 @@ class _Application:
         builders = (one for one in found if isinstance(one, StateGraph))
         nodes = [(name, node) for one in builders for name, node in one.nodes.items() if name in listed]
         self._unrecorded = {one.name for one in tools if _langgraph_tools.needs_no_record(one)} - adapter.tools.keys()
+        self._outputs = sorted({one.name for one in tools if _langgraph_tools.is_output(one)})
         bodies = [*((one.name, one) for one in tools), *nodes]
         problems = [
             fault for name, one in bodies for fault in adapter.key_problems(name, reachable(one, _is_framework))
@@ -91,6 +92,7 @@ class _Application:
         for declared in self.adapter.tools.values():
             declared.register(start)
         names_in(start, "wrappedTools").update(self._unrecorded)
+        start["outputTools"] = self._outputs
         remembered = await execution.remembered()
         thread = ctx.conversation.key if ctx.is_in_conversation else str(ctx.run_id)
         memory = Memory(thread)

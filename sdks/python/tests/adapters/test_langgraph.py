@@ -190,6 +190,26 @@ def test_a_structured_response_is_the_output_and_needs_no_entry():
     assert outputs == [{"cents": 5}] * 2
 
 
+def test_a_check_judges_structured_output_that_is_a_tool_call():
+    class Verdict(BaseModel):
+        cents: int
+
+    def check(answer):
+        return "It is too much." if Verdict.model_validate_json(answer.text).cents > 5 else None
+
+    desk = durable("desk.v1", create_agent(MODEL, [], response_format=ToolStrategy(Verdict)), check=check)
+    with TestHost([desk], models={"openai": [ToolCall("Verdict", {"cents": cents}) for cents in (9, 5)]}) as host:
+        assert host.run_to_end(host.submit(desk, Prompt(prompt="Hi"))).output == {"cents": 5}
+        assert "It is too much." in host.model_requests("openai")[1]["messages"][-1]["content"]
+
+
+def test_a_check_judges_the_answer_of_a_blocking_call_after_its_tool():
+    found = make_tool("find", description="Find.")(lambda: "Found.")
+    desk = durable("desk.v1", loop_of(found), reads=["find"], check=lambda one: "No." if one.text == "Wrong." else None)
+    with TestHost([desk], models={"openai": [ToolCall("find"), "Wrong.", "Right."]}) as host:
+        assert host.run_to_end(host.submit(desk, Prompt(prompt="Hi"))).text == "Right."
+
+
 def test_a_tool_of_a_subgraph_inside_a_tool_is_named_at_the_start():
     inner = create_agent(MODEL, [refunding()[0]])
     ask = make_tool("ask", description="Ask.")(lambda text: inner.invoke({"messages": [text]}))

@@ -1,6 +1,7 @@
 // The options that every adapter has, and the check of an agent's tools against them.
 
 import { SETTINGS, type AgentOptions } from '../agents.ts'
+import type { AnswerCheck } from '../checks.ts'
 import type { Context } from '../context.ts'
 import { requireKnown, type EffectClass } from '../effects.ts'
 import { effectOf, lacksScope, namesIn, type ToolOptions } from '../tools.ts'
@@ -38,6 +39,8 @@ export interface DurableOptions extends Omit<AgentOptions<DurableInput, DurableO
   context?: (ctx: Context) => unknown
   /** The gateway's backend for all model calls. Default: the one with the client's address. */
   backend?: string
+  /** Judges the final answers of all agents, as in `ctx.model`, except those inside a read or an effect. */
+  check?: AnswerCheck
   /** Whether the model is asked for a stream, whose text goes to the live feed. */
   stream?: boolean
 }
@@ -71,16 +74,17 @@ export interface Declaration {
 
 export type Declarations = Map<string, Declaration>
 
-const OWN = ['reads', 'effects', 'unrecorded', 'context', 'backend', 'stream', 'runOptions', 'subAgents']
+const OWN = ['reads', 'effects', 'unrecorded', 'context', 'backend', 'check', 'stream', 'runOptions', 'subAgents']
 
 /** Returns the declarations, or throws with every problem at once. */
 export function declarationsOf(name: string, options: DurableOptions, inventory: Inventory): Declarations {
   requireKnown(`The agent ${name}`, options, [...OWN, 'undo', 'compensate', 'cleanUp', ...SETTINGS])
-  const { reads = [], effects = {}, unrecorded = [], context } = options
+  const { reads = [], effects = {}, unrecorded = [], context, check } = options
   if (!Array.isArray(reads) || !Array.isArray(unrecorded) || Array.isArray(effects) || typeof effects !== 'object')
     throw new TypeError(`Write the tools of ${name} as { reads: ['NAME'], effects: { NAME: 'idempotent' }, unrecorded: ['NAME'] }.`)
   const problems = [...inventory.problems]
   if (context !== undefined && typeof context !== 'function') problems.push('The option context must be a function that makes the context.')
+  if (check !== undefined && typeof check !== 'function') problems.push("The option check must be a function that gets a model's answer.")
 
   const declarations: Declarations = new Map(reads.map(tool => [tool, { effectClass: 'pure', terms: {} }]))
   for (const [tool, effect] of Object.entries(effects)) {

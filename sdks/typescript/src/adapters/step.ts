@@ -4,6 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Context } from '../context.ts'
 import { argumentsOf } from '../effects.ts'
 import { fromWire } from '../failures.ts'
+import { adapterChecks } from '../models.ts'
 import { currentFlow, currentScope } from '../scope.ts'
 import { ChangeError } from '../snapshots.ts'
 import { namesIn, toolRequester } from '../tools.ts'
@@ -38,6 +39,7 @@ export class AdaptedStep {
     this.ctx = ctx
     this.options = options
     this.#declarations = declarations
+    adapterChecks.set(currentScope(), options.check)
     for (const name of declarations.keys()) this.#requester(name)
     this.allow(options.unrecorded ?? [])
   }

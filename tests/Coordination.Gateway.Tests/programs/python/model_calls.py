@@ -7,7 +7,7 @@ import anthropic
 import openai
 from pydantic import BaseModel
 
-from coordination import Context, EffectFailure, Model, agent, serve
+from coordination import Context, EffectFailure, Model, ModelAnswer, agent, serve
 
 
 class Call(Model):
@@ -25,6 +25,7 @@ class Call(Model):
     stops_at: str | None
     retries: int
     parses: bool
+    checks: bool
     catches: bool
     is_nested: bool
 
@@ -37,9 +38,15 @@ class Verdict(BaseModel):
     cents: int | None
 
 
+def check(answer: ModelAnswer) -> str | None:
+    return f"{answer.model} said <{answer.text}>." if "wrong" in answer.text else None
+
+
 def method_of(call: Call, ctx: Context) -> tuple[Any, dict[str, Any]]:
     is_anthropic = call.route in ("messages", "count_tokens")
-    options = ctx.model(call.backend, client="anthropic" if is_anthropic else "openai")
+    options = ctx.model(
+        call.backend, client="anthropic" if is_anthropic else "openai", check=check if call.checks else None
+    )
     if call.url:
         options = {"base_url": call.url, "api_key": "direct-key", "max_retries": call.retries}
     options |= {"default_headers": call.headers, "default_query": call.query}

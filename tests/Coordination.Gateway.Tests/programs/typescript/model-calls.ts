@@ -5,7 +5,7 @@ import { createOpenAI } from '@ai-sdk/openai'
 import Anthropic from '@anthropic-ai/sdk'
 import { zodOutputFormat } from '@anthropic-ai/sdk/helpers/zod'
 import { APICallError, embedMany, generateText, Output, streamText } from 'ai'
-import { agent, EffectFailure, serve, type Context } from 'coordination-agents'
+import { agent, EffectFailure, serve, type Context, type ModelAnswer } from 'coordination-agents'
 import OpenAI, { AzureOpenAI } from 'openai'
 import { zodResponseFormat, zodTextFormat } from 'openai/helpers/zod'
 import { z } from 'zod'
@@ -25,6 +25,7 @@ const Call = z.object({
   stopsAt: z.string().nullable(),
   retries: z.number(),
   parses: z.boolean(),
+  checks: z.boolean(),
   catches: z.boolean(),
   isNested: z.boolean(),
 })
@@ -33,8 +34,10 @@ type Call = z.infer<typeof Call>
 const Verdict = z.object({ cents: z.number().nullable() })
 const messages = [{ role: 'user' as const, content: 'Why?' }]
 
-function optionsOf({ url, retries, backend }: Call, ctx: Context) {
-  return url ? { baseURL: url, apiKey: 'direct-key', maxRetries: retries } : ctx.model(backend)
+const check = ({ text, model }: ModelAnswer) => (text.includes('wrong') ? `${model} said <${text}>.` : null)
+
+function optionsOf({ url, retries, backend, checks }: Call, ctx: Context) {
+  return url ? { baseURL: url, apiKey: 'direct-key', maxRetries: retries } : ctx.model(backend, checks ? { check } : {})
 }
 
 function send(call: Call, ctx: Context): Promise<object> {

@@ -30,6 +30,7 @@ from coordination import (
 )
 
 sys.path.append(str(Path(__file__).parent.parent))
+import checked_model
 import outside
 
 HOUR = 3600
@@ -162,6 +163,8 @@ async def execute(step: Step, port: int, ctx: Context) -> str | None:
             await record_values(port, ctx)
         case "receive":
             return await receive(ctx)
+        case "model":
+            return await checked_model.ask(name, port, ctx)
         case "report":
             ctx.publish(name)
             ctx.progress(50, name)

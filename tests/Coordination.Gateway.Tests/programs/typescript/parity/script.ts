@@ -4,6 +4,7 @@ import { agent, ChildRunFailure, PermanentFailure, serve, TimeoutError, Transien
 import type { Agent, ChildSettings, Context, Vote, VoteQuestion } from 'coordination-agents'
 import { z } from 'zod'
 import * as outside from '../outside.ts'
+import { askCheckedModel } from './checked-model.ts'
 
 const HOUR = 3_600_000
 const SETTINGS: Record<string, ChildSettings> = {
@@ -110,6 +111,8 @@ async function execute({ op, name, body }: Step, port: number, ctx: Context): Pr
       return recordValues(port, ctx)
     case 'receive':
       return receive(ctx)
+    case 'model':
+      return askCheckedModel(name, port, ctx)
     case 'report':
       ctx.publish(name)
       ctx.progress(50, name)
