@@ -341,6 +341,7 @@ check_python() (
     step template-types env MYPYPATH=src "$python" -m mypy --python-executable "$python_langgraph" "$templates"/python-langgraph/*.py
     local more=(../../samples/Trip ../../tests/Coordination.Gateway.Tests/programs/python/parity ../../bench/Coordination.Bench/Peers/others/agents.py
         ../../tests/Coordination.Gateway.Tests/programs/python/{researcher,stateful}.py ../../tests/Coordination.Packages.Tests/Kubernetes/programs
+        ../../tests/Coordination.Gateway.Tests/programs/python/builds
         ../../tests/Coordination.Telemetry.Tests/Incidents ../../bench/Coordination.Bench/Workloads/programs)
     step trip-format "$python" -m ruff format --check --no-cache --config pyproject.toml "${more[@]}"
     step trip-lint "$python" -m ruff check --no-cache --config pyproject.toml --extend-ignore D1 "${more[@]}"

@@ -120,7 +120,10 @@ export function agent<In = unknown, Returned = unknown, Out = Returned, Given = 
       const returned = await execute(value, ctx)
       return checked(() => parseOutput(output, returned, `The output of ${name}`), invalid)
     }
-    if (start.method === 'compensate' && compensate) await compensate(value, parse(output, start.output ?? null, 'The output'), ctx)
+    if (start.method === 'read') {
+      const read = () => 'output' in start && parse(output, start.output ?? null, 'The output')
+      checked(read, message => new InvalidInput(message))
+    } else if (start.method === 'compensate' && compensate) await compensate(value, parse(output, start.output ?? null, 'The output'), ctx)
     else if (start.method === 'cleanUp' && cleanUp) await cleanUp(value, (start.effects ?? []).map(pastEffect), ctx)
     else throw new PermanentFailure(`The agent ${name} has no function for ${start.method}.`)
     return null

@@ -11,6 +11,8 @@ const REQUEST_LINE = /^[A-Z]{3,7} \S+ HTTP\/1\.[01]/
 const TELEMETRY_PATH =
   /\/(v1\/(traces|logs|metrics)|traces\/ingest|envelope|runs\/(batch|multipart)|public\/ingestion|api\/v2\/(logs|spans))\/?$/
 
+const REMEDY = 'Use ctx.effect, ctx.read or ctx.model. If that is harmless, send it in ctx.unrecorded(() => ...).'
+
 interface Request {
   method: string
   path: string
@@ -20,6 +22,8 @@ interface Request {
   host?: string
   /** Only `node:http` has it. */
   getHeaders?(): object
+  /** Only `node:http` has it. */
+  destroy?(error: Error): void
 }
 
 /** The connections whose writes are no requests of their own: those of HTTP, and the one to the gateway. */
@@ -34,17 +38,19 @@ export function installObservers(): void {
 
 function watchRequests(): void {
   const senders = new WeakMap<Request, Scope>()
+  const refusals = new WeakMap<Request, Error>()
   function created(message: unknown): void {
     const [{ request }, flow] = [message as { request: Request }, flows.getStore()]
     if (!flow || senders.has(request) || request.method === 'CONNECT' || TELEMETRY_PATH.test(request.path.replace(/\?.*/, ''))) return
     senders.set(request, flow.scope)
-    if (!flow.scope.isStep) flow.scope.sent.set(request, request.method)
-    else if (!flow.allowsUnrecorded) {
-      flow.scope.unrecorded.note(
-        `The agent has sent an HTTP ${request.method} to ${request.origin ?? request.host} outside the context, so a replay sends it again. ` +
-          'Use ctx.effect, ctx.read or ctx.model. If that is harmless, send it in ctx.unrecorded(() => ...).',
-      )
-    }
+    const what = `an HTTP ${request.method} to ${request.origin ?? request.host} outside the context`
+    if (flow.scope.start?.isOffline && !flow.allowsUnrecorded) {
+      const refusal = new Error(`The agent sends ${what}, and the replay has refused it. ${REMEDY}`)
+      flow.scope.unrecorded.note(refusal.message, true)
+      refusals.set(request, refusal)
+      request.destroy?.(refusal)
+    } else if (!flow.scope.isStep) flow.scope.sent.set(request, request.method)
+    else if (!flow.allowsUnrecorded) flow.scope.unrecorded.note(`The agent has sent ${what}, so a replay sends it again. ${REMEDY}`)
   }
   function failed(message: unknown): void {
     const { request, error } = message as { request: Request; error: unknown }
@@ -52,7 +58,9 @@ function watchRequests(): void {
     else senders.get(request)?.hazards.ended(request)
   }
   function started(message: unknown): void {
-    const { request, headers } = message as { request: Request; headers?: string }
+    const { request, headers, socket } = message as { request: Request; headers?: string; socket?: Socket }
+    // A request of `fetch` cannot be ended earlier. It has written nothing yet.
+    if (refusals.has(request)) return void socket?.destroy(refusals.get(request))
     const lines =
       headers ??
       Object.entries(request.getHeaders?.() ?? {})

@@ -16,7 +16,9 @@ export interface StartMessage extends ScopeMessage {
   type: 'start'
   contract: string
   agentType?: string | null
-  method: 'execute' | 'compensate' | 'cleanUp' | 'undo' | 'vote'
+  method: 'execute' | 'compensate' | 'cleanUp' | 'undo' | 'vote' | 'read'
+  /** Set in an offline replay and a deployment check, which send no request outside the context. */
+  isOffline?: boolean
   question?: unknown
   input?: unknown
   /** Set if the gateway needs the input as the schema has converted it. */

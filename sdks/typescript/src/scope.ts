@@ -202,7 +202,7 @@ export class Scope {
   notify(op: string, members: JsonObject = {}): number {
     this.#reportRaces()
     if (!members.error) this.unrecorded.checkIds(op, () => encode(members))
-    for (const problem of this.unrecorded.unreported.splice(0)) this.#append('unrecorded', { problem })
+    for (const found of this.unrecorded.unreported.splice(0)) this.#append('unrecorded', found)
     if (op !== 'return') return this.#append(op, members)
     const notes = Object.keys(this.notes).length > 0 ? this.notes : undefined
     return this.#append(op, { ...members, ...this.hazards.facts, changed: this.unrecorded.changed, notes })

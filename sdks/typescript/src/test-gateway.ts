@@ -2,6 +2,7 @@
 
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import inspector from 'node:inspector'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import timers from 'node:timers'
@@ -24,6 +25,8 @@ export interface Tested {
 
 /** Serves the agents to a gateway in test mode, and exchanges the test's messages with it. */
 export class TestGateway {
+  /** The last error that an agent has thrown. */
+  thrown: { error: unknown } | undefined
   readonly #token = randomBytes(32).toString('hex')
   readonly #answers = new Map<unknown, (answer: Tested) => void>()
   readonly #timeoutMs: number
@@ -33,7 +36,11 @@ export class TestGateway {
 
   constructor(agents: readonly Served[], defaults: string | undefined, timeoutMs: number, mcp?: string) {
     this.#timeoutMs = timeoutMs
-    this.#worker = new Worker(agents, { defaults, onMessage: message => this.#answers.get(message.id)?.(message) })
+    this.#worker = new Worker(agents, {
+      defaults,
+      onMessage: message => this.#answers.get(message.id)?.(message),
+      onError: error => (this.thrown = { error }),
+    })
     this.#process = spawn(findCommand(), ['gateway', '--test', '--listen', '127.0.0.1:0', ...(mcp ? ['--mcp', mcp] : [])], {
       env: { ...process.env, COORDINATION_GATEWAY_TOKEN: this.#token },
       stdio: ['ignore', 'pipe', 'inherit'],
@@ -73,9 +80,10 @@ export class TestGateway {
     throw new GatewayError(`\`coordination gateway --test\` has not started. ${HOW_TO_GET_THE_COMMAND}`)
   }
 
+  /** There is no limit under a debugger. */
   #inTime<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => reject(new GatewayError("The test's gateway does not answer.")), this.#timeoutMs)
+      const timer = setTimeout(() => inspector.url() ?? reject(new GatewayError("The test's gateway does not answer.")), this.#timeoutMs)
       void work.then(resolve, reject).finally(() => clearTimeout(timer))
     })
   }

@@ -10,6 +10,8 @@ import type { RunSettings } from './settings.ts'
 import { TestGateway } from './test-gateway.ts'
 import type { Served } from './worker.ts'
 
+export { replay, ReplayDiverged, ReplayError, ReplaySuspended, type Replayed, type ReplayOptions } from './replay.ts'
+
 // What the gateway may need beyond the test's own limit, to start or to describe what is still busy.
 const MARGIN_MS = 30_000
 

@@ -17,14 +17,14 @@ const PLACES: Record<string, string> = {
 
 /** What one scope has found, and has not yet reported to the gateway. */
 export class UnrecordedWork {
-  readonly unreported: string[] = []
+  readonly unreported: { problem: string; isRefused?: true | undefined }[] = []
   /** The change that a tool's function reports with its end. */
   changed: string | undefined
   readonly #known = new Set<string>()
   readonly #ids: string[] = []
 
-  note(problem: string): void {
-    if (!this.#known.has(problem)) this.unreported.push(problem)
+  note(problem: string, isRefused?: true): void {
+    if (!this.#known.has(problem)) this.unreported.push({ problem, isRefused })
     this.#known.add(problem)
   }
 

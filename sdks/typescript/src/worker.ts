@@ -43,6 +43,8 @@ export interface WorkerOptions {
   build?: string | undefined
   /** Gets the messages that belong to no scope, such as `tested`. */
   onMessage?: (message: JsonObject) => void
+  /** Gets what an agent has thrown before the end of its execution. */
+  onError?: (error: unknown) => void
   /** Runs when the connection is lost, before any more of the agents' code. */
   onLost?: () => void
 }
@@ -163,7 +165,7 @@ export class Worker {
       case 'start':
         // If the agent blocks the loop, the gateway must know that this step is not one of those that wait behind it.
         this.send({ type: 'started', scope: message.scope })
-        return this.#newScope(message, message).run(() => this.#agents.get(keyOf(message))!.run(message))
+        return this.#newScope(message, message).run(() => this.#start(message))
       case 'call':
         return this.#call(message)
       case 'deliver':
@@ -188,6 +190,13 @@ export class Worker {
       default:
         return this.#options.onMessage?.(message)
     }
+  }
+
+  /** Returns the agent's own promise, because another link in its chain would change the order of promise jobs. */
+  #start(message: StartMessage): Promise<unknown> {
+    const [running, { onError }] = [this.#agents.get(keyOf(message))!.run(message), this.#options]
+    if (onError) running.catch((error: unknown) => this.#scopes.has(message.scope) && onError(error))
+    return running
   }
 
   #call(message: CallMessage): void {

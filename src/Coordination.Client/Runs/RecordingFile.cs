@@ -33,6 +33,23 @@ internal sealed record RecordingFile(string Format, int Version, string Checksum
         return new RecordingFile(FormatName, CurrentVersion, ChecksumOf(json), json);
     }
 
+    /// <exception cref="InvalidDataException">The file is too large, damaged, foreign or of a newer format. The message names it.</exception>
+    public static RunRecording Load(string path)
+    {
+        try
+        {
+            return Read(TextFile.Read(path, FileLimits.Export));
+        }
+        catch (FileTooLargeException large)
+        {
+            throw new InvalidDataException($"The file '{path}' is larger than the limit of {large.Megabytes} MB.", large);
+        }
+        catch (InvalidDataException refusal)
+        {
+            throw new InvalidDataException($"The file '{path}' {refusal.Message}", refusal.InnerException);
+        }
+    }
+
     /// <exception cref="InvalidDataException">The text is damaged, foreign or of a newer format. The message continues a sentence about the file.</exception>
     public static RunRecording Read(string text)
     {

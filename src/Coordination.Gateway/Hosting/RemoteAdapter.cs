@@ -26,6 +26,8 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
 
     public override bool Votes => isVoter;
 
+    public override bool IsRemote => true;
+
     public override IEnumerable<string> McpServers => agent.Texts("mcp");
 
     public override IReadOnlyCollection<string> UndosOf(IServiceProvider services) =>
@@ -63,15 +65,7 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         }
 
         Read(input, validatesNested: false);
-        if (
-            context.Session.Defaults.CheckInputsInSdks
-            && Schemas?.Input is { } declared
-            && RemoteContracts.DroppedInput(declared, input) is { } dropped
-        )
-        {
-            throw new PermanentFailure(dropped, ReasonCode.ContractInvalid) { IsUnread = true };
-        }
-
+        RequireDeclaredMembers(input, context);
         RemoteUndo.ListOf(agent, (_, _, _) => Task.CompletedTask).NoteIn(context);
         var start = context.NeedsConvertedInput ? new JsonObject { ["reportsInput"] = true } : [];
         var output = AgentValue.Write(await RunAsync("execute", start, services, input, context, cancellationToken));
@@ -140,6 +134,35 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         }
     }
 
+    public override async Task ReadRemotelyAsync(
+        IServiceProvider services,
+        JsonElement input,
+        JsonElement? output,
+        bool isExecution,
+        AgentContext context,
+        CancellationToken cancellationToken
+    )
+    {
+        if (isExecution)
+        {
+            RequireDeclaredMembers(input, context);
+        }
+        else if (Undoes)
+        {
+            return;
+        }
+
+        try
+        {
+            var start = output is { } json ? new JsonObject { ["output"] = NodeOf(json) } : [];
+            await context.RunAsync(() => RunAsync("read", start, services, input, context, cancellationToken));
+        }
+        catch (PermanentFailure unknownMethod) when (!unknownMethod.IsUnread)
+        {
+            // An SDK of release 0.6 converts the input, and then refuses the method.
+        }
+    }
+
     protected override IReadOnlyList<CallerValue> CallerValuesOf(JsonElement input, JsonElement? omitted) =>
         RemoteDefaultValues.Of(Schemas?.Input, omitted);
 
@@ -185,12 +208,22 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
     private static JsonNode? NodeOf(JsonElement json) =>
         json.ValueKind == JsonValueKind.Undefined ? null : JsonSerializer.SerializeToNode(json);
 
-    private bool IsPython => program.Hello.TextOrNull("sdk")?.StartsWith("python", StringComparison.Ordinal) is true;
+    private void RequireDeclaredMembers(JsonElement input, AgentContext context)
+    {
+        if (
+            context.Session.Defaults.CheckInputsInSdks
+            && Schemas?.Input is { } declared
+            && RemoteContracts.DroppedInput(declared, input) is { } dropped
+        )
+        {
+            throw new PermanentFailure(dropped, ReasonCode.ContractInvalid) { IsUnread = true };
+        }
+    }
 
     /// <inheritdoc cref="RepeatedEffects.Options"/>
     private (string Loop, string Retry) RepeatOptions() =>
         program.Version == 1 ? ("name an argument that differs in the option scope", "name any argument in the option scope")
-        : IsPython ? ("add a key, as in key=month", "add once=True")
+        : program.IsPython ? ("add a key, as in key=month", "add once=True")
         : ("add a key, as in { key: month }", "add { once: true }");
 
     private Task<JsonElement> RunAsync(
@@ -204,7 +237,9 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
     )
     {
         start["agentType"] = agent.TextOrNull("agentType");
-        context.CompensateOption = IsPython ? ("compensate=True", "compensate=False") : ("{ compensate: true }", "{ compensate: false }");
+        context.CompensateOption = program.IsPython
+            ? ("compensate=True", "compensate=False")
+            : ("{ compensate: true }", "{ compensate: false }");
         (start["type"], start["contract"], start["method"], start["input"]) = ("start", agent.Text("contract"), method, NodeOf(input));
         (start["runId"], start["rootRunId"], start["stepId"]) = (context.RunId, context.RootRunId, context.StepId);
         (start["attempt"], start["tenant"], start["deadline"]) = (context.Attempt, context.Tenant, context.Deadline);
@@ -214,8 +249,8 @@ internal sealed class RemoteAdapter(ProgramConnection program, JsonElement agent
         (start["fencingToken"], start["traceparent"]) = (context.FencingToken, Activity.Current?.Id);
         (context.Session.IsRemote, context.Session.Failures.NameOfMissing) = (true, "ctx.missing");
         context.Session.Repeated.Options = RepeatOptions();
-        context.Session.Repeated.RetryOfChild = IsPython ? "add once=True" : "add { once: true }";
-        context.Session.Children.NameOfAcceptance = IsPython ? "ctx.accept_standing_acts" : "ctx.acceptStandingActs";
+        context.Session.Repeated.RetryOfChild = program.IsPython ? "add once=True" : "add { once: true }";
+        context.Session.Children.NameOfAcceptance = program.IsPython ? "ctx.accept_standing_acts" : "ctx.acceptStandingActs";
         // An SDK of release 0.6 reads the release, and later ones the behaviours.
         start["defaults"] = context.Session.Defaults.Release;
         start["behaviors"] = new JsonArray([.. context.Session.Defaults.SdkBehaviors.Select(name => (JsonNode)name)]);

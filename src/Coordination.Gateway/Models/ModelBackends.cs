@@ -42,6 +42,9 @@ internal sealed class ModelBackends : IDisposable
     /// <summary>Whether the backends are a test's scripts, each of which stands for any address.</summary>
     public bool IsScripted { get; init; }
 
+    /// <summary>Whether the gateway only replays, and so needs no backend under any defaults.</summary>
+    public bool IsOffline { get; init; }
+
     public IEnumerable<string> Names => backends.Keys;
 
     /// <exception cref="ArgumentException">A variable is invalid.</exception>
@@ -103,7 +106,7 @@ internal sealed class ModelBackends : IDisposable
     private IChatClient Refusing(string name, WireCall call, ReleaseDefaults defaults, Func<PermanentFailure> failure)
     {
         var refused = call with { CheckOptions = () => throw failure() };
-        return defaults.HonorsClientOptions
+        return defaults.HonorsClientOptions || IsOffline
             ? Checked(new WireChatClient(http, new ModelServer(name, new Uri("http://gateway.invalid")), refused, model: null), call)
             : throw failure();
     }

@@ -48,6 +48,8 @@ internal sealed class ProgramConnection : IAsyncDisposable
 
     public bool HasHeartbeat => Version > 1;
 
+    public bool IsPython => Hello.TextOrNull("sdk")?.StartsWith("python", StringComparison.Ordinal) is true;
+
     public UnstartedSteps Unstarted { get; } = new();
 
     public bool HasScopes => !scopes.IsEmpty;

@@ -60,6 +60,9 @@ internal sealed class ContextRequests : IRequestHandler
             case "set":
                 context.Record<JsonElement?>(json.Text("name")).Set(json.Member("value"));
                 return true;
+            case "unrecorded" when json.Flag("isRefused"):
+                context.Suspension.Raise(new OutsideCallException(Text.Bounded(json.Text("problem"), 500)));
+                return true;
             case "unrecorded" when json.Flag("isLost"):
                 context.Session.Unrecorded.Changed(json.Text("problem"));
                 return true;

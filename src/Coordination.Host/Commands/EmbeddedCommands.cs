@@ -25,6 +25,7 @@ internal static class EmbeddedCommands
         "contracts show",
         "dead-letters list",
         "dead-letters show",
+        "deployment check",
         "effects export",
         "effects list",
         "erasures export",
@@ -114,6 +115,6 @@ internal static class EmbeddedCommands
             throw new CommandFailure(ExitCode.Usage, $"`coordination {name}` is refused on a SQLite file: {reason}.");
     }
 
-    private static string NameOf(CommandResult command) =>
+    public static string NameOf(CommandResult command) =>
         command.Parent is CommandResult { Parent: not null } group ? $"{NameOf(group)} {command.Command.Name}" : command.Command.Name;
 }

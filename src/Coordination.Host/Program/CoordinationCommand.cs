@@ -37,6 +37,7 @@ internal static class CoordinationCommand
         root.Add(ServeCommand.Build(terminal));
         root.Add(MonitorCommand.Build(terminal));
         root.Add(GatewayCommand.Build(terminal));
+        root.Add(Replays.DeploymentCommand.Build(terminal));
         root.Add(MigrateCommand.Build(terminal));
         root.Add(SubmitCommand.Build(terminal));
         root.Add(RunsCommand.Build(terminal));

@@ -89,9 +89,7 @@ internal static class ExportCommand
                     _ =>
                     {
                         invocation.Output.Line($"Wrote {file}. It contains the run's inputs, outputs and model answers.");
-                        invocation.Output.Line(
-                            $"Steps to replay with TestAgentContext.FromExport: {string.Join(", ", replayable.DefaultIfEmpty("none"))}"
-                        );
+                        invocation.Output.Line($"Steps to replay in a test: {string.Join(", ", replayable.DefaultIfEmpty("none"))}");
                         foreach (var one in run.Steps.Where(one => one.Unavailable is not null))
                             invocation.Output.Line($"Step {one.Id} cannot be replayed: {one.Unavailable}.");
                     }
@@ -110,10 +108,16 @@ internal static class ExportCommand
         }
         catch (Refusal refusal)
         {
-            var isMissing = refusal.Status == System.Net.HttpStatusCode.NotFound;
-            throw new CommandFailure(isMissing ? ExitCode.NotFound : ExitCode.Failed, refusal.Detail ?? refusal.Title, inner: refusal);
+            throw FailureOf(refusal);
         }
     }
+
+    public static CommandFailure FailureOf(Refusal refusal) =>
+        new(
+            refusal.Status == System.Net.HttpStatusCode.NotFound ? ExitCode.NotFound : ExitCode.Failed,
+            refusal.Detail ?? refusal.Title,
+            inner: refusal
+        );
 
     private static async Task<int> ExportUnfinishedAsync(
         Invocation invocation,
@@ -128,9 +132,9 @@ internal static class ExportCommand
         {
             manifest = await admin.Exporter.ExportUnfinishedAsync(folder, agentType, AdminClient.User, cancellationToken);
         }
-        catch (Refusal refusal) when (refusal.Status == System.Net.HttpStatusCode.NotFound)
+        catch (Refusal refusal)
         {
-            throw new CommandFailure(ExitCode.NotFound, refusal.Title, inner: refusal);
+            throw FailureOf(refusal);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {

@@ -32,8 +32,8 @@ internal sealed class ProgramArgument : Argument<string[]>
     /// <exception cref="CommandFailure">The command line names no program.</exception>
     public GatewayOptions Read(Invocation invocation)
     {
-        var advice =
-            $"Name a program after the options, as in `coordination {invocation.Arguments.CommandResult.Command.Name} -- python agent.py`.";
+        var name = EmbeddedCommands.NameOf(invocation.Arguments.CommandResult);
+        var advice = $"Name a program after the options, as in `coordination {name} -- python agent.py`.";
         return invocation.Arguments.GetValue(this) switch
         {
             null or [] => throw new CommandFailure(ExitCode.Usage, advice),

@@ -8,7 +8,7 @@ namespace Coordination.Host.TestMode;
 /// <summary>What a program's test can do with its host.</summary>
 internal sealed class TestOperations(ProgramConnection program, ReleaseDefaults defaults) : IAsyncDisposable
 {
-    private static readonly (string InCSharp, string InSdk)[] SdkNames =
+    private static readonly (string InCSharp, string InSdk)[] TestHostNames =
     [
         (nameof(CoordinationTestHost.AdvanceAsync), "host.advance"),
         ($"{nameof(TestHostOptions)}.{nameof(TestHostOptions.Timeout)}", "the test host's timeout"),
@@ -32,6 +32,9 @@ internal sealed class TestOperations(ProgramConnection program, ReleaseDefaults 
         {
             case "submit":
                 return (await SubmitAsync(message, cancellationToken)).RunId;
+            case "replay" when started is null:
+                HasStopped = true;
+                return await ReplayOperation.RunAsync(program, defaults, message, cancellationToken);
             case "runToEnd":
                 return (await Host.RunToEndAsync(new RunHandle<JsonElement>(RunOf(message)), cancellationToken)).Value;
             case "questions":
@@ -76,7 +79,10 @@ internal sealed class TestOperations(ProgramConnection program, ReleaseDefaults 
         var message = error is ArgumentException invalid ? Text.Cause(invalid) : error.Message;
         string?[] parts = [message, .. thrown, models.Shortage];
         var text = string.Join('\n', parts.SelectMany(part => part?.Split('\n') ?? []).Where(line => !IsOwnFrame(line)));
-        return SdkNames.Aggregate(text, (renamed, name) => renamed.Replace(name.InCSharp, name.InSdk, StringComparison.Ordinal));
+        return TestHostNames.Aggregate(
+            Replays.SdkNames.In(program, text),
+            (renamed, name) => renamed.Replace(name.InCSharp, name.InSdk, StringComparison.Ordinal)
+        );
     }
 
     public async ValueTask DisposeAsync()

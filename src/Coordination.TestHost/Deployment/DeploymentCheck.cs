@@ -1,3 +1,5 @@
+using Coordination.Monitor;
+
 namespace Coordination.TestHost;
 
 /// <summary>Tells what a new build would do with the runs that have not ended, before it is deployed.</summary>
@@ -6,11 +8,11 @@ public static class DeploymentCheck
     /// <summary>A replay that differs mostly waits, as a worker does, so many run at once.</summary>
     private const int ParallelRuns = 32;
 
-    private static readonly string[] Limits =
-    [
-        "Agents' code ran. Models and the factory's HTTP clients refused, but any other call outside the context was really made.",
-        "The code of effects, tools and voters, ballots that were not opened yet, and runs that were not accepted yet were not checked.",
-    ];
+    private const string OutsideCallsLimit =
+        "Agents' code ran. Models and the factory's HTTP clients refused, but any other call outside the context was really made.";
+
+    internal const string UncheckedCodeLimit =
+        "The code of effects, tools and voters, ballots that were not opened yet, and runs that were not accepted yet were not checked.";
 
     /// <summary>
     /// Replays the exported steps and compensations with the build's agents, reads the inputs of those that have not begun, and looks for the voters of open
@@ -29,20 +31,31 @@ public static class DeploymentCheck
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(folder);
         ArgumentNullException.ThrowIfNull(configure);
-        var manifest = ExportFolder.ReadManifest(folder);
+        var work = UnfinishedWork.InFolder(folder);
         var (services, clients) = (new ServiceCollection(), new RefusingClients());
         configure(services.AddLogging());
         clients.Replace(services.UseDefaults(ProgramDefaults.Of(services)));
+        NoDatabase.AddTo(services);
         await using var provider = services.BuildServiceProvider();
-        var predictor = new StepPredictor(provider);
+        var steps = await StepsAsync(work, provider, cancellationToken);
+        return new DeploymentReport(steps, [.. clients.Warnings, OutsideCallsLimit, UncheckedCodeLimit]);
+    }
+
+    /// <summary>Judges the work with the agents of these services.</summary>
+    internal static async Task<List<CheckedStep>> StepsAsync(
+        UnfinishedWork work,
+        IServiceProvider services,
+        CancellationToken cancellationToken
+    )
+    {
+        var (predictor, manifest) = (new StepPredictor(services), work.Manifest);
         var steps = new List<CheckedStep>[manifest.Runs.Count];
         await Parallel.ForAsync(
             0,
             steps.Length,
             new ParallelOptions { MaxDegreeOfParallelism = ParallelRuns, CancellationToken = cancellationToken },
-            async (i, token) => steps[i] = await new RunCheck(predictor, ExportFolder.ReadRun(folder, manifest.Runs[i])).StepsAsync(token)
+            async (i, token) => steps[i] = await OfRunAsync(manifest.Runs[i], token)
         );
-        var skipped = manifest.Skipped.Select(run => new CheckedStep(run.RunId, "", "", new(StepOutcome.NotChecked, run.Cause)));
         var voters =
             from ballot in manifest.Ballots
             from voter in ballot.Voters
@@ -50,6 +63,20 @@ public static class DeploymentCheck
             {
                 BallotId = ballot.BallotId,
             };
-        return new DeploymentReport([.. steps.SelectMany(ofRun => ofRun), .. voters, .. skipped], [.. clients.Warnings, .. Limits]);
+        return [.. steps.SelectMany(ofRun => ofRun), .. voters, .. manifest.Skipped.Select(run => Skipped(run.RunId, run.Cause))];
+
+        async Task<List<CheckedStep>> OfRunAsync(Guid runId, CancellationToken token)
+        {
+            try
+            {
+                return await new RunCheck(predictor, await work.ReadAsync(runId, token)).StepsAsync(token);
+            }
+            catch (Refusal refusal)
+            {
+                return [Skipped(runId, refusal.Detail ?? refusal.Title)];
+            }
+        }
     }
+
+    private static CheckedStep Skipped(Guid runId, string cause) => new(runId, "", "", new(StepOutcome.NotChecked, cause));
 }

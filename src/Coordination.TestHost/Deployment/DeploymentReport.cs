@@ -34,7 +34,7 @@ public sealed class DeploymentReport
     /// <exception cref="InvalidOperationException">A step has another outcome. The message is the whole report.</exception>
     public void ThrowIfUnsafe(params StepOutcome[] accepted)
     {
-        if (Steps.Any(step => step.Outcome > StepOutcome.InputUnknown && !accepted.Contains(step.Outcome)))
+        if (Unsafe(accepted) is [_, ..])
         {
             throw new InvalidOperationException(ToString());
         }
@@ -53,6 +53,10 @@ public sealed class DeploymentReport
                 .. Warnings.Select(warning => $"Warning: {warning}"),
             ]
         );
+
+    /// <summary>Returns the outcomes for which <see cref="ThrowIfUnsafe"/> throws.</summary>
+    internal List<StepOutcome> Unsafe(StepOutcome[] accepted) =>
+        [.. Steps.Select(step => step.Outcome).Where(outcome => outcome > StepOutcome.InputUnknown).Except(accepted).Order()];
 
     private static IEnumerable<(int Count, string Text)> Parts(IGrouping<StepOutcome, CheckedStep> steps)
     {

@@ -48,11 +48,11 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
         statuses.Any(status => RunJson.NameOf(status) == step.Status);
 
     /// <summary>Without a contract in the plan, the run tries each version until one can read the input.</summary>
-    private static Prediction Readable(
+    private static async Task<Prediction> ReadableAsync(
         List<AgentRegistration> versions,
         StepRecording step,
         string? input,
-        Action<AgentRegistration, JsonElement> read
+        Func<AgentRegistration, JsonElement, Task> read
     )
     {
         if (input is null)
@@ -67,10 +67,10 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
         {
             try
             {
-                read(version, JsonElement.Parse(input));
+                await read(version, JsonElement.Parse(input));
                 return new(StepOutcome.CanStart);
             }
-            catch (Exception error)
+            catch (Exception error) when (error is not OperationCanceledException)
             {
                 // The constructor of the agent's own type may throw anything.
                 problem ??= error.Message;
@@ -99,11 +99,18 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
         }
 
         return predictor.VersionsFor(step.AgentType, step.Contract) is [_, ..] versions
-            ? Readable(
+            ? await ReadableAsync(
                 versions,
                 step,
                 step.Input,
-                (agent, input) => agent.Adapter.Read(input, agent.Options.ChosenNestedValidation ?? predictor.Defaults.ValidateNestedInput)
+                (agent, input) =>
+                    predictor.ReadAsync(
+                        agent,
+                        predictor.InputOf(agent, input, step.OmittedInput),
+                        output: null,
+                        isExecution: true,
+                        cancellationToken
+                    )
             )
             : predictor.Lacking(step.AgentType, $"contract {step.Contract}");
     }
@@ -158,7 +165,12 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
 
         return cleanUp.Execution is { Journal.Count: > 0 } execution
             ? await ReplayAsync(execution with { Unavailable = step.Unavailable }, compensated: step, cancellationToken)
-            : Readable(versions, step, step.Input, (agent, input) => agent.Adapter.Read(input, validatesNested: false));
+            : await ReadableAsync(
+                versions,
+                step,
+                step.Input,
+                (agent, input) => predictor.ReadAsync(agent, input, output: null, isExecution: false, cancellationToken)
+            );
     }
 
     private async Task<Prediction> CompensationAsync(StepRecording step, CompensationRecording undo, CancellationToken cancellationToken)
@@ -170,7 +182,7 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
 
         if (!first.Adapter.Compensates)
         {
-            return new(StepOutcome.Fails, $"{first.Class.Name} does not implement ICompensatingAgent.");
+            return StepPredictor.Unable(first, "ICompensatingAgent", "declares no compensation");
         }
 
         if (await predictor.RemovedUndoAsync(first, run, step) is { } removed)
@@ -181,11 +193,11 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
         var output = step.Output is null ? (JsonElement?)null : JsonElement.Parse(step.Output);
         var unread = new UnreadMembers();
         unread.Watch();
-        var found = Readable(
+        var found = await ReadableAsync(
             versions,
             step,
             undo.Input ?? step.Input,
-            (agent, input) => agent.Adapter.Read(input, validatesNested: false, output)
+            (agent, input) => predictor.ReadAsync(agent, input, output, isExecution: false, cancellationToken)
         );
         if (
             found.Outcome == StepOutcome.CanStart

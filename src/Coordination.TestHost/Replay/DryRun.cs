@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
-using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -128,8 +127,9 @@ internal sealed class DryRun : AgentContext, IStepCommands
                 Stop = stop.Token,
                 ReleaseKept = provider.GetService<KeptExecutions>() is { } kept ? kept.ReleaseBlocking : null,
                 DefaultsOfNewStep = ProgramDefaults.Of(provider),
-                // Only the step's defaults turn the checks on here, because a check of release 0.5 has none.
-                StrictChecks = provider.GetService<StrictChecks>() is { Enabled: false } ? false : null,
+                // Only the step's defaults turn the checks on here, because a check of release 0.5 has none. A gateway always has them.
+                StrictChecks =
+                    provider.GetService<StrictChecks>()?.Enabled is var isOn && (isOn is false || agent.Adapter.IsRemote) ? isOn : null,
             },
             journal
         );
@@ -248,20 +248,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
     private async Task InvokeAsync(CancellationToken stop)
     {
         Outside.Watch();
-        var cause = new Envelope
-        {
-            MessageId = RunId,
-            TransactionId = RunId,
-            Tenant = Tenant,
-            SentAt = journal.Now,
-            Sender = new Sender
-            {
-                Type = AgentType,
-                Instance = settings.Worker,
-                Build = settings.Worker,
-            },
-        };
-        CurrentStep.Value = new StepCaller(RunId, StepId, AgentType, cause) { MessageId = session.MessageId, History = this };
+        CurrentStep.Value = OfflineCaller(this);
         try
         {
             var output = await RunAsync(() => CallAgentAsync(stop));

@@ -37,7 +37,31 @@ internal sealed class StepPredictor(IServiceProvider services)
     public Prediction Voter(string name) =>
         !agents.Contains(name) ? new(StepOutcome.UnknownAgent, $"This build has no voter '{name}'.")
         : agents[name].Any(version => version.Votes) ? new(StepOutcome.CanStart)
-        : new(StepOutcome.Fails, $"{agents[name].First().Class.Name} does not implement IVoter.");
+        : Unable(agents[name].First(), "IVoter", "is no voter");
+
+    /// <summary>The prediction for an agent that lacks an interface in C#, or a declaration in another language.</summary>
+    public static Prediction Unable(AgentRegistration agent, string contract, string inOtherLanguages) =>
+        new(
+            StepOutcome.Fails,
+            agent.Adapter.IsRemote ? $"The agent '{agent.Type}' {inOtherLanguages}." : $"{agent.Class.Name} does not implement {contract}."
+        );
+
+    /// <summary>Reads the input of a step, a compensation or a clean-up that has not begun. It throws what the agent's types throw.</summary>
+    public async Task ReadAsync(
+        AgentRegistration agent,
+        JsonElement input,
+        JsonElement? output,
+        bool isExecution,
+        CancellationToken cancellationToken
+    )
+    {
+        agent.Adapter.Read(input, isExecution && (agent.Options.ChosenNestedValidation ?? Defaults.ValidateNestedInput), output);
+        await agent.Adapter.ReadRemotelyAsync(services, input, output, isExecution, ContextFor(agent), cancellationToken);
+    }
+
+    /// <summary>Returns the input of a step that has not begun, with the default values that its caller has omitted.</summary>
+    public JsonElement InputOf(AgentRegistration agent, JsonElement input, JsonElement? omitted) =>
+        omitted is null ? input : agent.Adapter.InputOf(input, omitted, ContextFor(agent));
 
     /// <summary>The prediction for a step that owes an undo which this version lacks; null if it has them all.</summary>
     public async Task<Prediction?> RemovedUndoAsync(AgentRegistration agent, RunRecording run, StepRecording step)
@@ -96,7 +120,10 @@ internal sealed class StepPredictor(IServiceProvider services)
 
         var dry = new DryRun(agent, run, step, compensated, explains: false);
         await dry.ExecuteAsync(services, cancellationToken);
-        if ((dry.Obstacle ?? dry.Outside.First ?? MissingDependency(dry.Error)) is { } obstacle)
+        if (
+            (dry.Obstacle ?? dry.Outside.First ?? (dry.Error as OutsideCallException)?.Message ?? MissingDependency(dry.Error)) is
+            { } obstacle
+        )
         {
             return new(StepOutcome.NotChecked, obstacle);
         }
@@ -133,6 +160,8 @@ internal sealed class StepPredictor(IServiceProvider services)
             : prediction;
     }
 
+    private TestAgentContext ContextFor(AgentRegistration agent) => new() { AgentType = agent.Type, Defaults = Defaults.Release };
+
     private static async Task<Prediction> JudgeAsync(StepRecording step, DryRun dry, HistoryChanges changes)
     {
         if (dry.Error is InputRequiredException hold && IsHold(hold.QuestionId))
@@ -152,7 +181,7 @@ internal sealed class StepPredictor(IServiceProvider services)
 
         if (dry.Error is { } error and not (InputRequiredException or SuspendSignal))
         {
-            var thrown = $"The agent throws {error.GetType().Name}: {error.Message}";
+            var thrown = $"The agent throws {(error is IForeignException ? "" : $"{error.GetType().Name}: ")}{error.Message}";
             return
                 changes.Missing.Count == 0
                 && (step.Status == RunJson.NameOf(StepStatus.RetryWait) || step.Status == RunJson.NameOf(StepStatus.CompensationWait))

@@ -132,6 +132,7 @@ internal sealed partial class EffectSession : IStepCommands
             request,
             id =>
             {
+                settings.Offline?.Sending(name);
                 NoteTurnCommand(request, arguments);
                 return send(id);
             },

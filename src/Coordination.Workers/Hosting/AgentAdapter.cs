@@ -19,6 +19,9 @@ internal abstract class AgentAdapter
     /// <summary>Whether it votes although its class is no <see cref="IVoter"/>.</summary>
     public virtual bool Votes => false;
 
+    /// <summary>Whether the agent's code and types are in another program.</summary>
+    public virtual bool IsRemote => false;
+
     /// <summary>The pinned MCP servers that the agent uses, besides those that its constructor takes.</summary>
     public virtual IEnumerable<string> McpServers => [];
 
@@ -80,6 +83,22 @@ internal abstract class AgentAdapter
     /// <summary>Reads a step's input, and the output of a step to compensate, without calling the agent.</summary>
     /// <exception cref="PermanentFailure">A value does not fit its type.</exception>
     public virtual void Read(JsonElement input, bool validatesNested, JsonElement? output = null) { }
+
+    /// <summary>Completes <see cref="Read"/> with what only the types in another program can tell. It does not call the agent.</summary>
+    /// <param name="services">The worker's services.</param>
+    /// <param name="input">The step's input.</param>
+    /// <param name="output">The output of a step to compensate.</param>
+    /// <param name="isExecution">Whether the step is to be executed, and not compensated or cleaned up.</param>
+    /// <param name="context">A context that only lends its defaults.</param>
+    /// <param name="cancellationToken">Stops the wait for the program.</param>
+    public virtual Task ReadRemotelyAsync(
+        IServiceProvider services,
+        JsonElement input,
+        JsonElement? output,
+        bool isExecution,
+        AgentContext context,
+        CancellationToken cancellationToken
+    ) => Task.CompletedTask;
 
     /// <summary>Returns the input with the omitted values that the agent would not supply itself.</summary>
     public JsonElement InputOf(JsonElement input, JsonElement? omitted, AgentContext context)

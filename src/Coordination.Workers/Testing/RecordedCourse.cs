@@ -127,6 +127,11 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
         );
     }
 
+    public void Sending(string command) =>
+        throw Raise(
+            new(command, $"the recording lacks this {command}, or has it with other values.", Divergence.Nothing, command) { Hint = Ending }
+        );
+
     public void Starting(string name, RunPlan plan)
     {
         lock (gate)
@@ -191,6 +196,15 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
             {
                 Raise(new(child.Name, "the agent returned without a recorded child run.", $"child run '{child.Name}'", Divergence.Nothing));
             }
+        }
+    }
+
+    /// <summary>Checks that an agent which has returned has sent each recorded command of a client.</summary>
+    public void SentCommands()
+    {
+        if (HistoryChanges.Of(session(), journal).Missing.FirstOrDefault(one => one.Kind == RequestKind.Command) is { Name: var command })
+        {
+            Raise(new(command, $"the agent returned without the {command}.", command, Divergence.Nothing));
         }
     }
 

@@ -31,9 +31,14 @@ public sealed partial class TestAgentContext
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(path);
         ArgumentNullException.ThrowIfNull(stepId);
+        return FromExport(path, RecordingFile.Load(path), stepId, withCheckpoints, remote: null);
+    }
+
+    /// <summary>Loads a step for an agent in another program, with the options that its gateway would apply.</summary>
+    internal static TestAgentContext FromExport(string path, RunRecording run, string stepId, bool withCheckpoints, RemoteReplay? remote)
+    {
         try
         {
-            var run = RecordingFile.Read(TextFile.Read(path, FileLimits.Export));
             var step =
                 run.Steps.FirstOrDefault(one => one.Id == stepId)
                 ?? throw new ArgumentException(
@@ -42,11 +47,7 @@ public sealed partial class TestAgentContext
                 );
             return step.Unavailable is { } cause
                 ? throw new ArgumentException($"Step '{stepId}' cannot be replayed: {cause}.", nameof(stepId))
-                : Load(run, step, withCheckpoints);
-        }
-        catch (FileTooLargeException large)
-        {
-            throw new InvalidDataException($"The file '{path}' is larger than the limit of {large.Megabytes} MB.", large);
+                : Load(run, step, withCheckpoints, remote);
         }
         catch (InvalidDataException refusal)
         {
@@ -69,6 +70,25 @@ public sealed partial class TestAgentContext
         var sent = JsonElement.Parse(Course.Step.Input ?? "null");
         var values = CallerValues.Of(sent, Course.Step.OmittedInput, typeof(TInput));
         var input = Recorded<TInput>(CallerValues.AddTo(sent, values, this).GetRawText(), "input");
+        return await ReplayAsync(stop => agent.ExecuteAsync(input, this, stop), cancellationToken);
+    }
+
+    /// <summary>Like the public method, for an agent in another program. Its submissions and messages are replayed too, because it has no client to replace.</summary>
+    internal async Task<JsonElement> ReplayAsync(AgentAdapter agent, CancellationToken cancellationToken)
+    {
+        var input = agent.InputOf(JsonElement.Parse(Course.Step.Input ?? "null"), Course.Step.OmittedInput, this);
+        CurrentStep.Value = OfflineCaller(Session);
+        var output = await ReplayAsync(stop => agent.ExecuteAsync(Services!, input, this, stop), cancellationToken);
+        if (!Course.SkipsEarlierAttempts)
+        {
+            Course.SentCommands();
+        }
+
+        return Course.Diverged is { } diverged ? throw diverged : output;
+    }
+
+    private async Task<TOutput> ReplayAsync<TOutput>(Func<CancellationToken, Task<TOutput>> execute, CancellationToken cancellationToken)
+    {
         if (Interlocked.Exchange(ref isReplayed, true))
         {
             throw new InvalidOperationException("This context has replayed its step. Load the export again for another replay.");
@@ -76,10 +96,7 @@ public sealed partial class TestAgentContext
 
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         // On its own thread, because a loop that retries every exception may never yield.
-        var execution = Task.Run(
-            () => Course.Threads.TrackAsync(() => RunAsync(() => agent.ExecuteAsync(input, this, stop.Token))),
-            CancellationToken.None
-        );
+        var execution = Task.Run(() => Course.Threads.TrackAsync(() => RunAsync(() => execute(stop.Token))), CancellationToken.None);
         if (await Task.WhenAny(execution, Suspension.Ignored).WaitAsync(cancellationToken) != execution)
         {
             await stop.CancelAsync();
@@ -115,7 +132,7 @@ public sealed partial class TestAgentContext
     private static T Recorded<T>(string? json, string root) =>
         AgentValue.TryRead<T>(JsonElement.Parse(json ?? "null"), root, out var value, out var problem) ? value! : throw problem!;
 
-    private static TestAgentContext Load(RunRecording run, StepRecording step, bool withCheckpoints)
+    private static TestAgentContext Load(RunRecording run, StepRecording step, bool withCheckpoints, RemoteReplay? remote)
     {
         var defaults = DefaultsOf(step);
         var definition =
@@ -132,7 +149,11 @@ public sealed partial class TestAgentContext
         var recorded = new MemoryJournal(all is [var first, ..] ? new ClockFrom(first.At) : TimeProvider.System, records);
         var context = new TestAgentContext(recorded)
         {
-            ChosenDefaults = defaults,
+            ChosenDefaults = defaults ?? (remote is null ? null : ProgramDefaults.Of(remote.Services)),
+            ChosenStrictReplay = remote?.Options.ChosenStrictReplay,
+            ChosenStrictChecks = remote is null ? null : Client.StrictChecks.AreOn(remote.Services),
+            PureTools = remote is null ? [] : [.. remote.Options.Tools.Keys.Where(remote.Options.IsPureTool)],
+            Services = remote?.Services,
             RunId = step.Continuation?.OriginalRunId ?? run.RunId,
             RootRunId = run.RootRunId ?? run.RunId,
             Caller = StoredRequest.Read(run.Request)?.Caller,
@@ -176,6 +197,9 @@ public sealed partial class TestAgentContext
             ? null
             : ReleaseDefaults.Find(release)
                 ?? throw new InvalidDataException($"has a step that began under the defaults {release}. Replay it with that release.");
+
+    /// <summary>What a gateway gives the replay of its program's agent.</summary>
+    internal sealed record RemoteReplay(AgentOptions Options, IServiceProvider Services);
 
     /// <summary>Starts at the time of the recording, so that recorded sleeps lie ahead and new times fit the recorded ones.</summary>
     internal sealed class ClockFrom(DateTimeOffset start) : TimeProvider

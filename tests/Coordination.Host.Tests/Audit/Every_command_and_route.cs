@@ -24,6 +24,7 @@ public sealed partial class Every_command_and_route(WatchedInstallation site) : 
         ["serve"] = Service,
         ["monitor"] = Service,
         ["gateway"] = "It executes agents, whose journals record what they do.",
+        ["deployment check"] = "It needs a program. The gateway's tests show that it writes only the audit log.",
         ["migrate"] = "It creates the audit log, and the history of migrations records it.",
         ["init"] = Local,
         ["tokens add"] = Local,

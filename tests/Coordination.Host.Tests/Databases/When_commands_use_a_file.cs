@@ -235,7 +235,8 @@ public sealed class When_commands_use_a_file(When_commands_use_a_file.Embedded a
         };
 
         var failures = new List<string>();
-        foreach (var command in EmbeddedCommands.Reading.Append("migrate --check"))
+        // The check needs a program, so the gateway's tests run it on a file.
+        foreach (var command in EmbeddedCommands.Reading.Except(["deployment check"]).Append("migrate --check"))
         {
             var line = $"{command} {arguments.GetValueOrDefault(command)}".TrimEnd();
             var typed = await application.TypeAsync(line, input: """{ "rule": "majority" }""");

@@ -17,6 +17,7 @@ _REQUEST_LINE = re.compile(rb"([A-Z]{3,7}) (\S+) HTTP/1\.[01]\r\n")
 _TLS_RECORD = re.compile(rb"[\x14-\x17]\x03")
 _MAX_HEAD_BYTES = 8_192
 _UUID_BYTES = 16
+_REMEDY = "Use ctx.effect, ctx.read or ctx.model. If that is harmless, send it in `with ctx.unrecorded():`."
 
 _TELEMETRY_PATH = re.compile(
     r"/(v1/(traces|logs|metrics)|traces/ingest|envelope|runs/(batch|multipart)|public/ingestion|api/v2/(logs|spans))/?$"
@@ -73,17 +74,27 @@ def _note_bytes(scope: Scope, channel: object, data: Any) -> None:
     method, path = (line[1].decode(), line[2].decode("latin-1").partition("?")[0]) if line else ("OTHER", "")
     if method == "CONNECT" or _is_telemetry(path):
         return
+    if line and scope.start.get("isOffline") and not IS_ALLOWED.get():
+        problem = (
+            f"The agent sends an HTTP {method} to {_host(head)} outside the context, "
+            f"and the replay has refused it. {_REMEDY}"
+        )
+        scope.unrecorded.note(problem, is_refused=True)
+        raise ConnectionAbortedError(problem)
     if not scope.is_step:
         scope.sent.append(method)
         if line:
             scope.hazards.begin(id(channel), method, head)
     elif line and not IS_ALLOWED.get():
-        host = re.search(rb"\r\nhost: *([\w.:\[\]-]+)", head, re.IGNORECASE)
         scope.unrecorded.note(
-            f"The agent has sent an HTTP {method} to {host[1].decode() if host else 'a server'} outside the context, "
-            "so a replay sends it again. Use ctx.effect, ctx.read or ctx.model. "
-            "If that is harmless, send it in `with ctx.unrecorded():`."
+            f"The agent has sent an HTTP {method} to {_host(head)} outside the context, "
+            f"so a replay sends it again. {_REMEDY}"
         )
+
+
+def _host(head: bytes) -> str:
+    header = re.search(rb"\r\nhost: *([\w.:\[\]-]+)", head, re.IGNORECASE)
+    return header[1].decode() if header else "a server"
 
 
 def _is_telemetry(path: str) -> bool:

@@ -4,7 +4,9 @@ import asyncio
 import os
 import secrets
 import subprocess
+import sys
 import threading
+import traceback
 from collections.abc import Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, wait
 from typing import Any
@@ -17,6 +19,8 @@ from .errors import GatewayError
 
 _LISTENING = "Listening on "
 _EXIT_SECONDS = 10
+_TICK_SECONDS = 0.5
+_DEBUGGERS = {"bdb", "pydevd", "_pydevd_bundle"}
 
 
 class GatewayProcess:
@@ -24,6 +28,8 @@ class GatewayProcess:
 
     def __init__(self, agents: Sequence[Served], defaults: str | None, lifespan: Lifespan, mcp: str | None) -> None:
         self._lifespan = lifespan
+        self.agent_error: Exception | None = None
+        """The last exception that an agent has raised."""
         self._agents = agents
         self._defaults = defaults
         self._token = secrets.token_hex(32)
@@ -41,14 +47,15 @@ class GatewayProcess:
         self._thread.start()
 
     def ask(self, message: dict[str, Any], seconds: float) -> dict[str, Any]:
-        """Send one operation, and return the gateway's answer."""
+        """Send one operation, and return the gateway's answer. The time at a breakpoint does not count."""
         number = len(self._answers) + 1
         answer = self._answers[number] = Future()
         loop, worker = self._connected.result(seconds)
         if not self._ended.done():
             loop.call_soon_threadsafe(worker.send, {"type": "test", "id": number, **message})
         either: list[Future[Any]] = [answer, self._ended]
-        wait(either, seconds, FIRST_COMPLETED)
+        while seconds > 0 and not wait(either, _TICK_SECONDS, FIRST_COMPLETED).done:
+            seconds -= 0 if self._is_at_breakpoint() else _TICK_SECONDS
         if answer.done():
             return answer.result()
         if self._ended.done():
@@ -65,6 +72,11 @@ class GatewayProcess:
             self._process.kill()
             self._process.wait()
         self._thread.join(_EXIT_SECONDS)
+
+    def _is_at_breakpoint(self) -> bool:
+        top = sys._current_frames().get(self._thread.ident or 0)
+        modules = (frame.f_globals.get("__name__", "") for frame, _ in traceback.walk_stack(top)) if top else ()
+        return any(module.partition(".")[0] in _DEBUGGERS for module in modules)
 
     def _run(self) -> None:
         try:
@@ -86,7 +98,7 @@ class GatewayProcess:
         return line.removeprefix(_LISTENING).strip()
 
     async def _serve(self, address: str) -> None:
-        worker = Worker(self._agents, defaults=self._defaults, on_message=self._receive)
+        worker = Worker(self._agents, defaults=self._defaults, on_message=self._receive, on_error=self._note_error)
         async with self._lifespan():
             await worker.connect(address, self._token)
             self._connected.set_result((asyncio.get_running_loop(), worker))
@@ -95,3 +107,6 @@ class GatewayProcess:
     def _receive(self, message: dict[str, Any]) -> None:
         if message["type"] == "tested":
             self._answers[message["id"]].set_result(message)
+
+    def _note_error(self, error: Exception) -> None:
+        self.agent_error = error

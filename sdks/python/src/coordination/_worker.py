@@ -43,6 +43,7 @@ class Worker:
         defaults: str | None = None,
         build: str | None = None,
         on_message: Callable[[JsonObject], None] | None = None,
+        on_error: Callable[[Exception], None] | None = None,
     ) -> None:
         self._agents: dict[tuple[str, str | None], Served] = {}
         for agent in agents:
@@ -55,6 +56,7 @@ class Worker:
         self._build = build
         self._defaults = _for_adapters(_defaults.choose(defaults), list(self._agents.values()))
         self._on_message = on_message
+        self._on_error = on_error
         for agent in self._agents.values():
             _check_input(agent._announcement(), is_refused=self._defaults not in (None, _defaults.ORIGINAL))
         self._scopes: dict[int, Scope] = {}
@@ -165,7 +167,12 @@ class Worker:
     async def _start(self, message: JsonObject) -> Json:
         # If the agent blocks the loop, the gateway must know that this step is not one of those that wait behind it.
         self.send({"type": "started", "scope": message["scope"]})
-        return await self._agents[_key_of(message)]._run(message)
+        try:
+            return await self._agents[_key_of(message)]._run(message)
+        except Exception as error:
+            if self._on_error and message["scope"] in self._scopes:
+                self._on_error(error)
+            raise
 
     def _new_scope(self, message: JsonObject, start: JsonObject) -> Scope:
         scope = self._scopes[message["scope"]] = Scope(message["scope"], start, self._write)

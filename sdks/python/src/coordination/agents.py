@@ -119,6 +119,8 @@ class Agent(Generic[In, Out]):
             return await current_scope().open("undo", {}, functions={"call": self._undo_one}).result()
         try:
             value = load_recorded(start.get("input"), self.contract.input)
+            if start["method"] == "read" and "output" in start:
+                load(start["output"], self.contract.output)
         except ValidationError as error:
             raise InvalidInput(faults(error)) from None
         if start.get("reportsInput"):
@@ -132,6 +134,8 @@ class Agent(Generic[In, Out]):
                 await self._compensation(value, load(start.get("output"), self.contract.output), context)
             case "cleanUp" if self._clean_up:
                 await self._clean_up(value, list(map(_past_effect, start.get("effects") or [])), context)
+            case "read":
+                pass
             case method:
                 raise PermanentFailure(f"The agent {self.contract.name} has no function for {method}.")
         return None

@@ -1,4 +1,7 @@
-"""Tests agents on the real engine, with a temporary database, scripted models and a clock that skips."""
+"""Tests agents on the real engine, with a temporary database, scripted models and a clock that skips.
+
+`replay` executes an agent against a step that production has recorded.
+"""
 
 from collections.abc import Mapping, Sequence
 from contextlib import nullcontext
@@ -10,6 +13,7 @@ from typing import Any, Generic, Literal, Self, TypeVar, Unpack, overload
 from . import _defaults, _runs
 from ._json import Duration, dump, load, milliseconds
 from ._recorded import dump_for_reader
+from ._replay import ReplayDiverged, Replayed, ReplayError, ReplaySuspended, replay
 from ._serve import Lifespan
 from ._test_gateway import GatewayProcess
 from ._worker import Served
@@ -23,6 +27,10 @@ __all__ = [
     "Embeddings",
     "ProviderError",
     "Question",
+    "ReplayDiverged",
+    "ReplayError",
+    "ReplaySuspended",
+    "Replayed",
     "Reply",
     "Run",
     "RunFailed",
@@ -30,6 +38,7 @@ __all__ = [
     "TestHostError",
     "TokenCount",
     "ToolCall",
+    "replay",
 ]
 
 T = TypeVar("T")

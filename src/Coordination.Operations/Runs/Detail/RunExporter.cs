@@ -52,7 +52,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
     }
 
     /// <summary>Writes a file for each of the <see cref="UnfinishedAsync"/> runs, and then the manifest, which also lists the open ballots.</summary>
-    /// <exception cref="Refusal">The agent type is unknown.</exception>
+    /// <exception cref="Refusal">The agent type is unknown, or the login is a team's.</exception>
     public async Task<RecordingFolder> ExportUnfinishedAsync(
         string folder,
         string? agentType,
@@ -63,13 +63,10 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         // An interrupted export must not pass for the earlier one.
         File.Delete(RecordingFolder.ManifestIn(Directory.CreateDirectory(folder).FullName));
         var (written, skipped) = (new List<Guid>(), new List<SkippedRun>());
-        var unfinished = await UnfinishedAsync(agentType, cancellationToken);
-        var ballots = (await OpenBallotsAsync(cancellationToken))
-            .Where(ballot => agentType is null || ballot.Voters.Contains(agentType) || (ballot.RunId is { } id && unfinished.Contains(id)))
-            .ToList();
-        if (unfinished.Count + ballots.Count == 0 && agentType is not null)
+        var unfinished = await ListUnfinishedAsync(agentType is null ? [] : [agentType], cancellationToken);
+        if (unfinished.Runs.Count + unfinished.Ballots.Count == 0 && agentType is not null)
             await RequireKnownAsync(agentType, cancellationToken);
-        foreach (var runId in unfinished)
+        foreach (var runId in unfinished.Runs)
         {
             try
             {
@@ -82,9 +79,28 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
                 skipped.Add(new SkippedRun(runId, refusal.Detail ?? refusal.Title));
             }
         }
-        var manifest = new RecordingFolder(RecordingFolder.FormatName, written, skipped) { Ballots = ballots };
+        var manifest = unfinished with { Runs = written, Skipped = skipped };
         await RecordingFolder.WriteAsync(RecordingFolder.ManifestIn(folder), manifest, cancellationToken);
         return manifest;
+    }
+
+    /// <summary>Lists the <see cref="UnfinishedAsync"/> runs and the open ballots of some agent types, or of all if none is named.</summary>
+    /// <exception cref="Refusal">The login is a team's.</exception>
+    public async Task<RecordingFolder> ListUnfinishedAsync(IReadOnlyCollection<string> agentTypes, CancellationToken cancellationToken)
+    {
+        if (units.Dialect.TeamLogin is { } login)
+            throw Refusal.Of(
+                HttpStatusCode.Forbidden,
+                "FORBIDDEN",
+                $"The login {login} may not read the plans and inputs of runs",
+                $"The login {login} may not read the plans and inputs of runs. Ask an operator for the folder of "
+                    + "`coordination runs export --unfinished --agent TYPE --to FOLDER`, and check it with --from."
+            );
+        var unfinished = await UnfinishedAsync(agentTypes, cancellationToken);
+        var ballots = (await OpenBallotsAsync(cancellationToken)).Where(ballot =>
+            agentTypes.Count == 0 || ballot.Voters.Intersect(agentTypes).Any() || (ballot.RunId is { } id && unfinished.Contains(id))
+        );
+        return new RecordingFolder(RecordingFolder.FormatName, [.. unfinished.Order()], []) { Ballots = [.. ballots] };
     }
 
     private async Task<IReadOnlyList<BallotRecording>> OpenBallotsAsync(CancellationToken cancellationToken)
@@ -118,9 +134,9 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
     }
 
     /// <summary>Lists the runs that have not ended or still retry a compensation, and their child runs, which a failure of the parent would compensate even after their end.</summary>
-    /// <param name="agentType">Keeps only the runs whose plan names this agent type, and their child runs.</param>
+    /// <param name="agentTypes">Unless it is empty, keeps only the runs whose plan names one of these agent types, and their child runs.</param>
     /// <param name="cancellationToken">Cancels the search.</param>
-    private async Task<IReadOnlyList<Guid>> UnfinishedAsync(string? agentType, CancellationToken cancellationToken)
+    private async Task<HashSet<Guid>> UnfinishedAsync(IReadOnlyCollection<string> agentTypes, CancellationToken cancellationToken)
     {
         var unfinished = await reads.QueryAsync(
             $"""
@@ -131,7 +147,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
             cancellationToken
         );
         var (kept, seen) = (new HashSet<Guid>(), new HashSet<Guid>());
-        var open = new Stack<(Guid Id, bool IsKept)>(unfinished.Select(id => (id, agentType is null)));
+        var open = new Stack<(Guid Id, bool IsKept)>(unfinished.Select(id => (id, agentTypes.Count == 0)));
         while (open.TryPop(out var run))
         {
             if (kept.Contains(run.Id) || (!seen.Add(run.Id) && !run.IsKept))
@@ -139,7 +155,9 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
             var isKept =
                 run.IsKept
                 || (await StateAsync(run.Id, cancellationToken)).Plan.Steps.Any(step =>
-                    step.AgentType == agentType || step.Compensation?.AgentType == agentType || step.Electorate?.Contains(agentType) is true
+                    agentTypes.Any(type =>
+                        step.AgentType == type || step.Compensation?.AgentType == type || step.Electorate?.Contains(type) is true
+                    )
                 );
             if (isKept)
                 kept.Add(run.Id);
@@ -154,7 +172,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
             foreach (var child in children)
                 open.Push((child, isKept));
         }
-        return [.. kept.Order()];
+        return kept;
     }
 
     private async Task<Guid?> RootAsync(Guid runId, CancellationToken cancellationToken) =>

@@ -9,6 +9,9 @@ internal interface IOfflineReplay
     /// <summary>Throws the difference from the recording, for a check or a wait for a message that has no recorded result.</summary>
     void Receiving(ReceiveCall call);
 
+    /// <summary>Throws the difference from the recording, for a client's command that has no recorded result.</summary>
+    void Sending(string command);
+
     /// <summary>Notes a request whose failure or cancellation the history has supplied.</summary>
     void Replayed(Request request);
 }

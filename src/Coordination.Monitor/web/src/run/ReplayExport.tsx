@@ -12,7 +12,7 @@ export function ReplayExport({ id }: { id: string }) {
       className={menuItem}
       href={apiUrl(`/runs/${id}/recording`)}
       download={`replay-${id}.json`}
-      title="Download the file for TestAgentContext.FromExport. The audit log records it."
+      title="Download the file for an offline replay in a test. The audit log records it."
       data-testid="export-for-replay"
     >
       <Icon name="download" />
