@@ -11,18 +11,15 @@ internal static class OfflineProgram
     /// <param name="setting">The defaults that the gateway's settings name, if any.</param>
     /// <param name="showsLogs">Whether the agents' logs are printed, which a worker omits in a replay.</param>
     /// <exception cref="GatewayException">The program's <c>hello</c> is invalid.</exception>
-    public static ServiceProvider ServicesOf(ProgramConnection program, ReleaseDefaults? setting, bool showsLogs)
-    {
-        var services = new ServiceCollection()
-            .AddLogging()
+    public static ServiceProvider ServicesOf(ProgramConnection program, ReleaseDefaults? setting, bool showsLogs) =>
+        NoDatabase
+            .Services()
             .UseDefaultsOf(program, setting)
             .AddSingleton(new ModelBackends(new Dictionary<string, string>()) { IsOffline = true })
             .AddSingleton<IRequestHandler>(new OfflineStart(showsLogs))
             .AddStrictChecks()
-            .AddRemoteAgents(program);
-        NoDatabase.AddTo(services);
-        return services.BuildServiceProvider();
-    }
+            .AddRemoteAgents(program)
+            .BuildServiceProvider();
 
     private sealed class OfflineStart(bool showsLogs) : IRequestHandler
     {

@@ -32,10 +32,9 @@ public static class DeploymentCheck
         ArgumentException.ThrowIfNullOrWhiteSpace(folder);
         ArgumentNullException.ThrowIfNull(configure);
         var work = UnfinishedWork.InFolder(folder);
-        var (services, clients) = (new ServiceCollection(), new RefusingClients());
-        configure(services.AddLogging());
+        var (services, clients) = (NoDatabase.Services(), new RefusingClients());
+        configure(services);
         clients.Replace(services.UseDefaults(ProgramDefaults.Of(services)));
-        NoDatabase.AddTo(services);
         await using var provider = services.BuildServiceProvider();
         var steps = await StepsAsync(work, provider, cancellationToken);
         return new DeploymentReport(steps, [.. clients.Warnings, OutsideCallsLimit, UncheckedCodeLimit]);

@@ -104,6 +104,9 @@ internal sealed class DryRun : AgentContext, IStepCommands
     /// <summary>The signal that has suspended the step, or else what the agent has thrown.</summary>
     public Exception? Error { get; private set; }
 
+    /// <summary>What the agent has thrown before any suspension. A worker may hold the step for it, and <see cref="Error"/> is then that hold.</summary>
+    public Exception? Thrown { get; private set; }
+
     /// <summary>Why the execution says nothing about the step; null if it does.</summary>
     public string? Obstacle { get; private set; }
 
@@ -251,7 +254,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
         CurrentStep.Value = OfflineCaller(this);
         try
         {
-            var output = await RunAsync(() => CallAgentAsync(stop));
+            var output = await RunAsync(() => WatchAgentAsync(stop));
             if (settings.Command is ExecuteCommand)
             {
                 CheckResult(output);
@@ -263,6 +266,19 @@ internal sealed class DryRun : AgentContext, IStepCommands
         catch (Exception error)
         {
             Error ??= session.BackoffAfter(error, agent.Options) is { } backoff ? new SuspendSignal(backoff) : error;
+        }
+    }
+
+    private async Task<JsonElement> WatchAgentAsync(CancellationToken stop)
+    {
+        try
+        {
+            return await CallAgentAsync(stop);
+        }
+        catch (Exception error) when (error is not (SuspendSignal or InputRequiredException) && !Suspension.IsRaised)
+        {
+            Thrown = error;
+            throw;
         }
     }
 

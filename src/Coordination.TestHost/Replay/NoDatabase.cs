@@ -1,6 +1,5 @@
 using System.Data.Common;
 using Coordination.Persistence;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Coordination.TestHost;
 
@@ -11,12 +10,12 @@ internal sealed class NoDatabase : IUnitOfWorkFactory
 
     private static InvalidOperationException Refusal => OutsideCalls.Refuse("Coordination's database");
 
-    /// <summary>Does nothing if the services have a store.</summary>
-    public static void AddTo(IServiceCollection services)
-    {
-        services.TryAddSingleton<IUnitOfWorkFactory, NoDatabase>();
-        services.TryAddSingleton(new EnvelopeFactory(ThisProcess.As("offline-replay"), TimeProvider.System));
-    }
+    /// <summary>Returns the services to which a replay adds its agents. A store that is added later takes this one's place.</summary>
+    public static IServiceCollection Services() =>
+        new ServiceCollection()
+            .AddLogging()
+            .AddSingleton<IUnitOfWorkFactory, NoDatabase>()
+            .AddSingleton(new EnvelopeFactory(ThisProcess.As("offline-replay"), TimeProvider.System));
 
     public IUnitOfWork Create(InboxKey? inbox = null, bool alone = false) => throw Refusal;
 

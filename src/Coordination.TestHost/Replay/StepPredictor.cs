@@ -121,7 +121,12 @@ internal sealed class StepPredictor(IServiceProvider services)
         var dry = new DryRun(agent, run, step, compensated, explains: false);
         await dry.ExecuteAsync(services, cancellationToken);
         if (
-            (dry.Obstacle ?? dry.Outside.First ?? (dry.Error as OutsideCallException)?.Message ?? MissingDependency(dry.Error)) is
+            (
+                dry.Obstacle
+                ?? dry.Outside.First
+                ?? (dry.Error as OutsideCallException)?.Message
+                ?? MissingDependency(dry.Thrown ?? dry.Error)
+            ) is
             { } obstacle
         )
         {
@@ -168,10 +173,8 @@ internal sealed class StepPredictor(IServiceProvider services)
         {
             // The calls that follow an unreadable result are missing only because of the hold.
             var isUnreadable = hold.QuestionId.StartsWith($"{Nondeterminism.QuestionPrefix}result-", StringComparison.Ordinal);
-            return new(
-                StepOutcome.Held,
-                (isUnreadable ? null : changes.Describe(dry.Session, dry.Output is not null)) ?? hold.Question.Split('\n')[0]
-            );
+            var cause = (isUnreadable ? null : changes.Describe(dry.Session, dry.Output is not null)) ?? hold.Question.Split('\n')[0];
+            return new(StepOutcome.Held, dry.Thrown is null || isUnreadable ? cause : $"{cause}\n  {Describe(dry.Thrown)}");
         }
 
         if (dry.Error is SuspendSignal { Wait: Wait.Backoff { IsHold: true } retry })
@@ -181,7 +184,7 @@ internal sealed class StepPredictor(IServiceProvider services)
 
         if (dry.Error is { } error and not (InputRequiredException or SuspendSignal))
         {
-            var thrown = $"The agent throws {(error is IForeignException ? "" : $"{error.GetType().Name}: ")}{error.Message}";
+            var thrown = Describe(error);
             return
                 changes.Missing.Count == 0
                 && (step.Status == RunJson.NameOf(StepStatus.RetryWait) || step.Status == RunJson.NameOf(StepStatus.CompensationWait))
@@ -233,6 +236,9 @@ internal sealed class StepPredictor(IServiceProvider services)
         && Schemas.Narrowed(JsonElement.Parse(asked), JsonSerializer.SerializeToElement(question.AnswerSchema), "answer") is { } path
             ? $"The question '{question.QuestionId}' has another type at '{path}', so the agent may refuse the answer and ask again."
             : null;
+
+    private static string Describe(Exception error) =>
+        $"The agent throws {(error is IForeignException ? "" : $"{error.GetType().Name}: ")}{error.Message}";
 
     private static bool IsHold(string questionId) =>
         questionId.StartsWith(Nondeterminism.QuestionPrefix, StringComparison.Ordinal)

@@ -60,6 +60,8 @@ internal sealed class Production : IAsyncDisposable
         var backends = new Dictionary<string, string>
         {
             ["COORDINATION_MODEL_MAIN_URL"] = $"{provider.Endpoint}",
+            ["COORDINATION_MODEL_MAIN_KEY"] = "key",
+            ["COORDINATION_MODEL_CHAIN_KEY"] = "key",
             ["COORDINATION_MODEL_CHAIN_URL"] = $"{provider.Endpoint}",
             ["COORDINATION_MODEL_CHAIN_FALLBACK"] = "main/second",
         };

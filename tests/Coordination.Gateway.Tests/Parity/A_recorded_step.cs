@@ -76,10 +76,16 @@ public abstract class A_recorded_step(string language) : IAsyncDisposable
                 ["unchanged"] = code,
                 ["amount"] = code,
                 ["prompt"] = code,
+                ["bug"] = code,
             }
         );
         var after = new Build(
-            new(before.Code) { ["amount"] = [.. code[..2], Pay with { N = 4_990 }, Ask], ["prompt"] = [Think with { N = 1 }, .. code[1..]] }
+            new(before.Code)
+            {
+                ["amount"] = [.. code[..2], Pay with { N = 4_990 }, Ask],
+                ["prompt"] = [Think with { N = 1 }, .. code[1..]],
+                ["bug"] = [Think, new("bug", "sku")],
+            }
         );
         await production.BeginAsync(before);
         production.Calls.Clear();
@@ -87,9 +93,10 @@ public abstract class A_recorded_step(string language) : IAsyncDisposable
         var (unchanged, edited) = (await production.CheckAsync(before), await production.CheckAsync(after));
 
         (unchanged.IsSafe, edited.IsSafe).ShouldBe((true, false), string.Join('\n', unchanged.Steps.AsEnumerable()));
-        unchanged.Steps.Select(step => step.Outcome).ShouldBe(["Resumes", "Resumes", "Resumes"]);
+        unchanged.Steps.Select(step => step.Outcome).ShouldBe(["Resumes", "Resumes", "Resumes", "Resumes"]);
         var verdicts = production.Runs.ToDictionary(run => run.Key, run => edited.Steps.Single(step => step.RunId == run.Value));
-        verdicts.Values.Select(step => step.Outcome).ShouldBe(["Resumes", "Held", "AsksModelAgain"]);
+        verdicts.Values.Select(step => step.Outcome).ShouldBe(["Resumes", "Held", "AsksModelAgain", "Held"]);
+        verdicts["bug"].Detail.ShouldMatch("The agent throws (KeyError|RangeError|KeyNotFoundException): '?sku");
         verdicts["amount"].Detail.ShouldContain("first at cents.\n  recorded: 49900\n  today:    4990");
         production.Calls.ShouldBeEmpty();
     }
