@@ -24,6 +24,7 @@ public sealed class Any_edit_of_a_program(ITestOutputHelper output)
         var edited = new Build(programs.ToDictionary(one => one.Key, one => one.Value.After));
         await using var production = new Production(language);
         await production.BeginAsync(new(programs.ToDictionary(one => one.Key, one => one.Value.Before)));
+        var questions = await production.Host.Runs.GetQuestionsAsync(cancellationToken: Token);
         await production.StopAsync();
         production.Calls.Clear();
 
@@ -31,7 +32,7 @@ public sealed class Any_edit_of_a_program(ITestOutputHelper output)
 
         production.Calls.ShouldBeEmpty();
         await production.DeployAsync(edited);
-        foreach (var question in await production.Host.Runs.GetQuestionsAsync(cancellationToken: Token))
+        foreach (var question in questions)
             await production.Host.Runs.AnswerAsync(question.RunId, question.StepId, question.QuestionId, true, "ana", Token);
         await production.Host.AdvanceAsync(TimeSpan.FromHours(3), Token);
         List<string> wrong = [];
