@@ -38,6 +38,17 @@ public sealed class Any_spelling_of_a_key(ChatApplication desk)
     }
 
     [Fact]
+    public async Task Needs_no_record_if_the_server_has_made_the_key()
+    {
+        var (send, key) = (await SenderAsync("run"), ToolRequest.NewKey());
+
+        (await Task.WhenAll(send(key), send($"\"{key}\""))).Distinct().ShouldHaveSingleItem();
+        (await new KeySpellings(keys: null!).ChooseAsync(null!, "runs", key, _ => throw new("No lookup is needed."), default)).ShouldBe(
+            key
+        );
+    }
+
+    [Fact]
     public async Task Repeats_an_answer_and_conflicts_with_another() =>
         await Task.WhenAll(
             Keys(seed: 3, count: 4)

@@ -32,6 +32,9 @@ internal sealed class KeySpellings(RequestKeys keys)
         CancellationToken cancellationToken
     )
     {
+        // The server has made this key for a request without one, and so knows its spelling.
+        if (IdempotencyHeader.KeyOf(sent) is var bare && ToolRequest.IsGenerated(bare))
+            return bare;
         var spellings = Of(sent);
         if (spellings is not [_, var other])
             return spellings.FirstOrDefault(sent);

@@ -8,6 +8,8 @@ namespace Coordination.Api;
 /// <param name="Input">The agent's input, or the arguments of a plan.</param>
 internal sealed record ToolRequest(string? Key, JsonElement Input)
 {
+    private const string GeneratedPrefix = "server-key-";
+
     public IReadOnlyList<KeyValuePair<string, string>> Labels { get; init; } = [];
     public DateTimeOffset? StartAt { get; init; }
     public RequestedLimits Limits { get; init; } = RequestedLimits.None;
@@ -24,7 +26,11 @@ internal sealed record ToolRequest(string? Key, JsonElement Input)
     /// <summary>In MCP, the key is one of the arguments. An agent whose input has such a member gets this value.</summary>
     public JsonElement? InputWithKey { get; init; }
 
-    public static string NewKey() => $"{Guid.NewGuid():N}";
+    public static string NewKey() => $"{GeneratedPrefix}{Guid.NewGuid():N}";
+
+    /// <summary>Whether a key has the form of <see cref="NewKey"/>.</summary>
+    public static bool IsGenerated(string key) =>
+        key.StartsWith(GeneratedPrefix, StringComparison.Ordinal) && Guid.TryParseExact(key.AsSpan(GeneratedPrefix.Length), "N", out _);
 
     /// <summary>Returns the caller's own key. If there is none, or it is a UUID, the labels say more about the run.</summary>
     public static string? TitleOf(string? ownKey, IReadOnlyList<KeyValuePair<string, string>> labels) =>

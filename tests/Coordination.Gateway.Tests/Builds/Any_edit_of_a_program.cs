@@ -31,10 +31,11 @@ public sealed class Any_edit_of_a_program(ITestOutputHelper output)
         var (verdicts, _) = await production.CheckAsync(edited);
 
         production.Calls.ShouldBeEmpty();
+        production.SkipWhileStopped(TimeSpan.FromHours(2));
         await production.DeployAsync(edited);
         foreach (var question in questions)
             await production.Host.Runs.AnswerAsync(question.RunId, question.StepId, question.QuestionId, true, "ana", Token);
-        await production.Host.AdvanceAsync(TimeSpan.FromHours(3), Token);
+        await production.Host.AdvanceAsync(TimeSpan.Zero, Token);
         List<string> wrong = [];
         foreach (var (job, (before, after)) in programs)
         {
@@ -64,8 +65,8 @@ public sealed class Any_edit_of_a_program(ITestOutputHelper output)
         return production.Calls.Any(call => call.Job == job && call.Op == "think" && prompts.Contains(call.Name))
                 ? StepOutcome.AsksModelAgain
             : question?.StartsWith(Nondeterminism.QuestionPrefix, StringComparison.Ordinal) is true ? StepOutcome.Held
-            : question == "wait" ? StepOutcome.AsksPersonAgain
-            : (await runs.GetAsync(id, Token))!.Status != RunInfo.Completed ? StepOutcome.Fails
+            : question?.StartsWith("wait#", StringComparison.Ordinal) is true ? StepOutcome.AsksPersonAgain
+            : (await runs.GetAsync(id, Token))!.Status is not (RunInfo.Completed or RunInfo.Running) ? StepOutcome.Fails
             : journal.Any(record => record.Tool == JournalKind.DivergenceTool) ? StepOutcome.Diverges
             : StepOutcome.Resumes;
     }

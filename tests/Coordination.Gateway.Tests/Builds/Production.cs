@@ -150,6 +150,9 @@ internal sealed class Production : IAsyncDisposable
         return [.. language == "python" ? Sdk.Python($"builds/{name}.py") : Sdk.TypeScript($"builds/{name}.ts"), Folder.PathOf(file)];
     }
 
+    /// <summary>Ends waits without the replays that a running host would make of held steps meanwhile.</summary>
+    public void SkipWhileStopped(TimeSpan time) => database.Clock.SkipTo(database.Clock.GetUtcNow() + time);
+
     public async Task StopAsync()
     {
         await using var ending = program;
