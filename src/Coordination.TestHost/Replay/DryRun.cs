@@ -78,6 +78,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
                     ]),
             Offline = Course,
             InPlaceOfCall = intent => Unmade(intent.Key),
+            AwaitedQuestion = step.Questions.FirstOrDefault(one => one is { Answer: null, Schema: not null })?.Id,
             Replay = () => explains ? new ReplaySettings { MaxWait = TimeSpan.FromMilliseconds(200) } : new ReplaySettings(),
             Epoch = Records.Select(record => record.Epoch).DefaultIfEmpty().Max() + 1,
             Worker = "check",

@@ -257,6 +257,7 @@ internal sealed partial class EffectSession : IStepCommands
                 Suspension = Suspension,
                 Command = settings.Command,
                 Answers = settings.Answers,
+                AwaitedQuestion = settings.AwaitedQuestion,
                 Time = settings.Time,
                 Now = () => journal.Now,
                 WaitEndsAt = settings.HalfOfTimeout,

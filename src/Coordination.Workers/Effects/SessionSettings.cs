@@ -129,6 +129,9 @@ internal sealed record SessionSettings
     /// <summary>Set while a check predicts what a worker does with an exported step. It returns what to throw in place of a call or a probe.</summary>
     public Func<EffectIntent, Exception>? InPlaceOfCall { get; init; }
 
+    /// <summary>In a deployment check, the step's open question. A worker replays the step only once it is answered, so leaving it out is judged as it will be then.</summary>
+    public string? AwaitedQuestion { get; init; }
+
     /// <summary>Set while replays are checked, in a test or under <c>dev</c>: unwinds the kept executions, which may hold a lock.</summary>
     public Func<bool>? ReleaseKept { get; init; }
 

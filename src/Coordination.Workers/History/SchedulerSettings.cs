@@ -77,6 +77,9 @@ internal sealed record SchedulerSettings
     /// <summary>Whether <see cref="RaceLosers"/> watches the step's calls.</summary>
     public bool WatchesRaces { get; init; }
 
+    /// <inheritdoc cref="SessionSettings.AwaitedQuestion"/>
+    public string? AwaitedQuestion { get; init; }
+
     /// <summary>Whether a <see cref="RequestMatcher.SkippedQuestion"/> holds the step.</summary>
     public bool HoldsSkippedQuestions { get; init; }
 

@@ -437,7 +437,8 @@ internal class ScopeReplay
         && (losesAnswer || added.Exists(request => step.ChangedPrompts!.Outlines.ShowMemory(state.Request, request)));
 
     private bool IsAnswered(RequestState state) =>
-        state.Request is { Kind: RequestKind.Question, Key: { } id } && step.Settings.Answers.ContainsKey(id);
+        state.Request is { Kind: RequestKind.Question, Key: { } id }
+        && (step.Settings.Answers.ContainsKey(id) || id == step.Settings.AwaitedQuestion);
 
     /// <summary>Whether a request that stays in the history has read the changed record.</summary>
     protected bool IsBuiltOn(RequestState change) =>

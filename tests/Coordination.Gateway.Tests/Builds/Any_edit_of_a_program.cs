@@ -25,6 +25,9 @@ public sealed class Any_edit_of_a_program(ITestOutputHelper output)
         await using var production = new Production(language);
         await production.BeginAsync(new(programs.ToDictionary(one => one.Key, one => one.Value.Before)));
         var questions = await production.Host.Runs.GetQuestionsAsync(cancellationToken: Token);
+        Dictionary<string, int> lastRequests = [];
+        foreach (var job in programs.Keys)
+            lastRequests[job] = (await RequestsAsync(production, job))[^1].Number;
         await production.StopAsync();
         production.Calls.Clear();
 
@@ -40,7 +43,7 @@ public sealed class Any_edit_of_a_program(ITestOutputHelper output)
         foreach (var (job, (before, after)) in programs)
         {
             var verdict = verdicts.Single(step => step.RunId == production.Runs[job]);
-            if (await OutcomeAsync(production, job, before) is var real && $"{real}" != verdict.Outcome)
+            if (await OutcomeAsync(production, job, lastRequests[job]) is var real && $"{real}" != verdict.Outcome)
                 wrong.Add(
                     $"{job}: {real}, but the check says {verdict.Outcome}: {verdict.Detail}\n  before: {Text(before)}\n  after:  {Text(after)}"
                 );
@@ -50,25 +53,41 @@ public sealed class Any_edit_of_a_program(ITestOutputHelper output)
         output.WriteLine($"{string.Join(", ", counts)}\n{SuiteFigure.Line(Edits, "edits")}");
         wrong.Count.ShouldBe(0, string.Join('\n', wrong));
         counts.Keys.ShouldBeSubsetOf(Enum.GetNames<StepOutcome>().Except(["NotChecked"]));
-        ((string[])["Resumes", "Held", "AsksModelAgain"]).ShouldAllBe(outcome => counts.GetValueOrDefault(outcome) >= Edits / 50);
+        ((string[])["Resumes", "Held", "Diverges"]).ShouldAllBe(outcome => counts.GetValueOrDefault(outcome) >= Edits / 20);
     }
 
     private static string Text(Line[] lines) => string.Join("; ", lines.AsEnumerable());
 
-    /// <summary>Tells from the calls, the questions and the journal what the deployment has done first.</summary>
-    private static async Task<StepOutcome> OutcomeAsync(Production production, string job, Line[] before)
+    /// <summary>Tells from the calls, the questions and the history what the deployment has done at the first difference.</summary>
+    private static async Task<StepOutcome> OutcomeAsync(Production production, string job, int lastRequest)
     {
         var (id, runs) = (production.Runs[job], production.Host.Runs);
-        var question = (await runs.GetQuestionsAsync(id, Token)).SingleOrDefault()?.QuestionId;
-        var journal = await production.Host.Services.GetRequiredService<JournalReader>().OfRunAsync(id, -1, 1_000, Token);
-        var prompts = before.SelectMany(line => line.Body.Append(line)).Where(line => line.Op == "think").Select(line => line.Name);
-        return production.Calls.Any(call => call.Job == job && call.Op == "think" && prompts.Contains(call.Name))
-                ? StepOutcome.AsksModelAgain
-            : question?.StartsWith(Nondeterminism.QuestionPrefix, StringComparison.Ordinal) is true ? StepOutcome.Held
-            : question?.StartsWith("wait#", StringComparison.Ordinal) is true ? StepOutcome.AsksPersonAgain
-            : (await runs.GetAsync(id, Token))!.Status is not (RunInfo.Completed or RunInfo.Running) ? StepOutcome.Fails
-            : journal.Any(record => record.Tool == JournalKind.DivergenceTool) ? StepOutcome.Diverges
-            : StepOutcome.Resumes;
+        var requests = await RequestsAsync(production, job);
+        var leftOut = requests.Find(state => state.Number <= lastRequest && (state.IsExcused || state.IsWithdrawn))?.Request;
+        var added = requests.Find(state => state.Number > lastRequest && !state.IsWithdrawn)?.Request;
+        var isHeld = (await runs.GetQuestionsAsync(id, Token)).Any(one =>
+            one.QuestionId.StartsWith(Nondeterminism.QuestionPrefix, StringComparison.Ordinal)
+        );
+        var hasCalled = production.Calls.Any(call => call.Job == job);
+        return (leftOut?.Kind, added?.Kind) switch
+        {
+            _ when isHeld && !hasCalled => StepOutcome.Held,
+            _ when (await runs.GetAsync(id, Token))!.Detail?.Contains("Sold out.", StringComparison.Ordinal) is true => StepOutcome.Fails,
+            (RequestKind.Model, RequestKind.Model) when hasCalled => StepOutcome.AsksModelAgain,
+            (RequestKind.Question, RequestKind.Question) => StepOutcome.AsksPersonAgain,
+            (not null, _) => StepOutcome.Diverges,
+            _ => (await runs.GetAsync(id, Token))!.Status == RunInfo.Completed ? StepOutcome.Resumes : StepOutcome.NotChecked,
+        };
+    }
+
+    /// <summary>Returns the calls and waits in the history of a job's step.</summary>
+    private static async Task<List<RequestState>> RequestsAsync(Production production, string job)
+    {
+        var history = new StepHistory();
+        var journal = await production.Host.Services.GetRequiredService<JournalReader>().OfRunAsync(production.Runs[job], -1, 1_000, Token);
+        foreach (var entry in HistoryWriter.Read(journal))
+            history.Apply(entry);
+        return [.. history.InScope(null).Where(state => state.Request is { IsAwaited: true, Kind: not RequestKind.Checkpoint })];
     }
 
     /// <summary>Returns a program that makes some calls, waits and pays, and the same program after one edit.</summary>
@@ -77,9 +96,12 @@ public sealed class Any_edit_of_a_program(ITestOutputHelper output)
         var (random, names) = (new Random(seed), 0);
         Line[] before = [.. Enumerable.Range(0, random.Next(1, 6)).Select(_ => Call()), new(Pick(Waits), "wait"), new("pay", "last")];
         var (after, at) = (before.ToList(), random.Next(before.Length));
-        switch (random.Next(10))
+        switch (random.Next(12))
         {
-            case < 4:
+            case >= 10 when after.FindLastIndex(line => line.Op == "think") is >= 0 and var prompt:
+                after[prompt] = Changed(after[prompt]);
+                break;
+            case < 4 or >= 10:
                 after[at] = Changed(after[at]);
                 break;
             case < 6:

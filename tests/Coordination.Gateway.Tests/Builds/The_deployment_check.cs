@@ -100,6 +100,25 @@ public sealed class The_deployment_check
     }
 
     [Fact]
+    public async Task Judges_a_question_that_changes_a_second_time_as_a_worker_will_after_its_answer()
+    {
+        await using var production = new Production("typescript");
+        await production.BeginAsync(Waiting);
+        var (run, third) = (production.Runs["ticket"], Asking(2));
+        await production.DeployAsync(Asking(1));
+        await production.Host.AnswerAsync(run, "close", true, Token);
+
+        var verdict = (await production.CheckAsync(third)).Steps.ShouldHaveSingleItem();
+
+        await production.DeployAsync(third);
+        await production.Host.AnswerAsync(run, "close#2", true, Token);
+        (await production.Host.Runs.GetQuestionsAsync(run, Token)).ShouldHaveSingleItem().QuestionId.ShouldStartWith("nondeterminism:");
+        verdict.Outcome.ShouldBe("Held");
+
+        static Build Asking(int text) => new(new() { ["ticket"] = [Pay, Ask with { N = text }] });
+    }
+
+    [Fact]
     public async Task Has_no_verdict_for_a_program_that_crashes_and_names_the_cause_of_each_mistake()
     {
         await using var production = new Production("python");
