@@ -46,7 +46,7 @@ function watchRequests(): void {
     const what = `an HTTP ${request.method} to ${request.origin ?? request.host} outside the context`
     if (flow.scope.start?.isOffline && !flow.allowsUnrecorded) {
       const refusal = new Error(`The agent sends ${what}, and the replay has refused it. ${REMEDY}`)
-      flow.scope.unrecorded.note(refusal.message, true)
+      flow.scope.unrecorded.note(refusal.message, { isRefused: true })
       refusals.set(request, refusal)
       request.destroy?.(refusal)
     } else if (!flow.scope.isStep) flow.scope.sent.set(request, request.method)

@@ -3,7 +3,7 @@
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { encode, type JsonObject } from './json.ts'
 import { parse, SchemaError, type Schema } from './schema.ts'
-import { mistake } from './scope.ts'
+import { activeScope, mistake } from './scope.ts'
 
 const NEVER_NOTIFIED = new Int32Array(new SharedArrayBuffer(4))
 const WHOLE = { depth: null, maxArrayLength: null, maxStringLength: null }
@@ -12,6 +12,7 @@ const WHOLE = { depth: null, maxArrayLength: null, maxStringLength: null }
 export function parseRecorded<Out>(schema: Schema<Out> | undefined, value: unknown, what: string): Out {
   const first = parse(schema, value, what)
   if (isDeepStrictEqual(first, value)) return first
+  reportRenaming(value, first)
   // A default that reads the clock differs only after a millisecond.
   Atomics.wait(NEVER_NOTIFIED, 0, 0, 1)
   const place = difference(first, parse(schema, value, what))
@@ -49,4 +50,25 @@ function difference(one: unknown, other: unknown, path = ''): string | undefined
     }
   }
   return path || '/'
+}
+
+/** Tells a deployment check of a schema that takes a default in place of a recorded value. */
+function reportRenaming(recorded: unknown, read: unknown): void {
+  const scope = activeScope()
+  const place = scope?.start?.isOffline && skipped(recorded, read, '')
+  if (!place) return
+  const problem = `A recorded result has a value at ${place}, which its schema does not read, so the agent goes on without it.`
+  scope.unrecorded.note(problem, { isSkipped: true })
+}
+
+/** A schema may skip members on purpose, so only one that also adds a member counts. */
+function skipped(recorded: unknown, read: unknown, path: string): string | undefined {
+  if (!recorded || !read || typeof recorded !== 'object' || typeof read !== 'object') return undefined
+  const addsMember = Object.keys(read).some(name => !(name in recorded))
+  for (const [name, member] of Object.entries(recorded)) {
+    if (member !== null && addsMember && !(name in read)) return `${path}/${name}`
+    const place = skipped(member, (read as JsonObject)[name], `${path}/${name}`)
+    if (place) return place
+  }
+  return undefined
 }

@@ -17,14 +17,14 @@ const PLACES: Record<string, string> = {
 
 /** What one scope has found, and has not yet reported to the gateway. */
 export class UnrecordedWork {
-  readonly unreported: { problem: string; isRefused?: true | undefined }[] = []
+  readonly unreported: { problem: string }[] = []
   /** The change that a tool's function reports with its end. */
   changed: string | undefined
   readonly #known = new Set<string>()
   readonly #ids: string[] = []
 
-  note(problem: string, isRefused?: true): void {
-    if (!this.#known.has(problem)) this.unreported.push({ problem, isRefused })
+  note(problem: string, kind?: { isRefused: true } | { isSkipped: true }): void {
+    if (!this.#known.has(problem)) this.unreported.push({ problem, ...kind })
     this.#known.add(problem)
   }
 

@@ -63,6 +63,9 @@ internal sealed class ContextRequests : IRequestHandler
             case "unrecorded" when json.Flag("isRefused"):
                 context.Suspension.Raise(new OutsideCallException(Text.Bounded(json.Text("problem"), 500)));
                 return true;
+            case "unrecorded" when json.Flag("isSkipped"):
+                context.Session.ReportDivergence(Text.Bounded(json.Text("problem"), 500));
+                return true;
             case "unrecorded" when json.Flag("isLost"):
                 context.Session.Unrecorded.Changed(json.Text("problem"));
                 return true;

@@ -37,6 +37,12 @@ internal static class DeploymentCommand
             Description = "Count this outcome as safe, for example AsksModelAgain or NeedsOldWorker. Repeat it for more.",
             HelpName = "OUTCOME",
         };
+        accept.Validators.Add(result =>
+        {
+            var names = Enum.GetNames<StepOutcome>();
+            if (result.Tokens.Select(token => token.Value).Except(names, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } unknown)
+                result.AddError($"--accept is '{unknown}': it must be one of {string.Join(", ", names)}.");
+        });
         var command = new Command("check", "Replay the waiting steps against a Python or TypeScript program, without calling anything.")
         {
             program,

@@ -90,7 +90,7 @@ public sealed partial class CoordinationTestHost : IAsyncDisposable
             }
 
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            limit.CancelAfter(TimeSpan.FromMinutes(1));
+            limit.CancelAfter(TimeSpan.FromMinutes(Math.Max(1, options.Timeout.TotalMinutes)));
             await test.Engine.WaitAsync(limit.Token);
             return test;
         }

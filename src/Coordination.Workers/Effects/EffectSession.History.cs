@@ -309,7 +309,8 @@ internal sealed partial class EffectSession : IStepCommands
         }
     }
 
-    private void ReportDivergence(string difference)
+    /// <summary>Records a difference from the history with which the step goes on.</summary>
+    public void ReportDivergence(string difference)
     {
         lock (Scheduler.Gate)
         {

@@ -23,6 +23,7 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
     private readonly int failedBefore = session.Models.Failed;
     private Action<bool?>? report;
     private ReceivedAnswer? received;
+    private PendingCall? lastCall;
     private (int Index, bool HasNext) answeredBy;
 
     /// <summary>The first model that may still answer, and why those before it may not.</summary>
@@ -52,6 +53,7 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
     /// </summary>
     public async Task ReceiveAsync(PendingCall call, ChatResponse response)
     {
+        lastCall = call;
         var answer = received = new ReceivedAnswer(session, call);
         if (answer.Recorded is null && client?.GetService<CheckedChatClient>()?.Remote is { } remote)
         {
@@ -103,6 +105,11 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
                 {
                     From = (answeredBy.Index + 1, From.Cause ?? $"Its answer was rejected: {rejection.Problem}");
                     prompt = [.. original.Take(count), .. progress];
+                    Iterations?.EnforcesFormat = false;
+                }
+                else if (lastCall is not null && RecordedFallbacks.Follow(session, lastCall))
+                {
+                    (prompt, repaired) = ([.. original.Take(count), .. progress], null);
                     Iterations?.EnforcesFormat = false;
                 }
                 else

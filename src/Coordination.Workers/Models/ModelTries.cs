@@ -13,9 +13,6 @@ internal sealed class ModelTries(
     List<ModelRoute> routes
 )
 {
-    /// <summary>The member of an intent's arguments that says why a fallback was asked.</summary>
-    private const string Cause = "fallbackCause";
-
     /// <summary>The additional property of a recorded answer whose model has not seen all the earlier messages.</summary>
     private const string LostMessages = "coordination:lostMessages";
 
@@ -57,7 +54,8 @@ internal sealed class ModelTries(
             var response = session.ScheduleAsync(
                 new Request(RequestKind.Model, JournalKind.ModelName, hashes[0])
                 {
-                    Model = CallingAgent.Qualify(usable[0].To.Model),
+                    Model =
+                        (routes is [_] ? RecordedFallbacks.ModelOf(session, hashes[0]) : null) ?? CallingAgent.Qualify(usable[0].To.Model),
                     Form = Form,
                     IsChecked = session.Defaults.RecordsVerdicts && session.Policy.HasHistory && Operation == "chat" ? IsChecked : null,
                     Content = () => Divergence.NodeOf(new JournaledPrompt(parts.Value, PromptGap.None).ToJson()),
@@ -372,7 +370,7 @@ internal sealed class ModelTries(
         }
 
         var address = ModelAddress.In(arguments);
-        var cause = arguments is null ? null : JsonNode.Parse(arguments)?[Cause]?.GetValue<string>();
+        var cause = arguments is null ? null : JsonNode.Parse(arguments)?[RecordedFallbacks.Cause]?.GetValue<string>();
         var candidates = usable.FindAll(route => (route.Index > 0) == (cause is not null));
         var route = candidates.Find(one => one.To == address) ?? candidates.Find(one => one.To.Model == address?.Model) ?? usable[0];
         NoteStored(response, route);
@@ -410,7 +408,7 @@ internal sealed class ModelTries(
         TypedAnswerForms.AddTo(args, session.TypedAnswers);
         if (route.Index > 0)
         {
-            args[Cause] = Text.Bounded(cause ?? "", 300);
+            args[RecordedFallbacks.Cause] = Text.Bounded(cause ?? "", 300);
         }
 
         return JsonSerializer.SerializeToUtf8Bytes(args, AgentJson.Options);

@@ -26,6 +26,19 @@ public sealed class An_offline_replay
     }
 
     [Fact]
+    public async Task Finds_the_classes_of_a_Python_file_that_production_has_run_as_its_main_module()
+    {
+        await using var production = new Production("python");
+        var build = new Build(new() { ["result"] = [new("receipt", N: 2)], ["exception"] = [new("decline")] });
+        await production.BeginAsync(build);
+        await production.Host.AdvanceAsync(TimeSpan.FromHours(1), TestContext.Current.CancellationToken);
+
+        var ends = await production.ReplayAsync(build, await production.ExportAsync("result"), await production.ExportAsync("exception"));
+
+        ends.ShouldBe(["same output", "same output"]);
+    }
+
+    [Fact]
     public async Task Does_not_count_the_time_at_a_breakpoint_of_pdb()
     {
         await using var production = new Production("python");

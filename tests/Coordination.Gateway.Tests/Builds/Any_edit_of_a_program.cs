@@ -34,8 +34,8 @@ public sealed class Any_edit_of_a_program(ITestOutputHelper output)
         var (verdicts, _) = await production.CheckAsync(edited);
 
         production.Calls.ShouldBeEmpty();
-        production.SkipWhileStopped(TimeSpan.FromHours(2));
         await production.DeployAsync(edited);
+        production.SkipAtOnce(TimeSpan.FromHours(2));
         foreach (var question in questions)
             await production.Host.Runs.AnswerAsync(question.RunId, question.StepId, question.QuestionId, true, "ana", Token);
         await production.Host.AdvanceAsync(TimeSpan.Zero, Token);
@@ -43,7 +43,7 @@ public sealed class Any_edit_of_a_program(ITestOutputHelper output)
         foreach (var (job, (before, after)) in programs)
         {
             var verdict = verdicts.Single(step => step.RunId == production.Runs[job]);
-            if (await OutcomeAsync(production, job, lastRequests[job]) is var real && $"{real}" != verdict.Outcome)
+            if (await OutcomeAsync(production, job, lastRequests[job], before, after) is var real && $"{real}" != verdict.Outcome)
                 wrong.Add(
                     $"{job}: {real}, but the check says {verdict.Outcome}: {verdict.Detail}\n  before: {Text(before)}\n  after:  {Text(after)}"
                 );
@@ -58,27 +58,37 @@ public sealed class Any_edit_of_a_program(ITestOutputHelper output)
 
     private static string Text(Line[] lines) => string.Join("; ", lines.AsEnumerable());
 
-    /// <summary>Tells from the calls, the questions and the history what the deployment has done at the first difference.</summary>
-    private static async Task<StepOutcome> OutcomeAsync(Production production, string job, int lastRequest)
+    /// <summary>
+    /// Tells from the calls, the questions and the history what the deployment has done at the first difference. A worker that goes on does not record
+    /// every call that it has left out, so the two programs tell whether there was one.
+    /// </summary>
+    private static async Task<StepOutcome> OutcomeAsync(Production production, string job, int lastRequest, Line[] before, Line[] after)
     {
-        var (id, runs) = (production.Runs[job], production.Host.Runs);
-        var requests = await RequestsAsync(production, job);
-        var leftOut = requests.Find(state => state.Number <= lastRequest && (state.IsExcused || state.IsWithdrawn))?.Request;
-        var added = requests.Find(state => state.Number > lastRequest && !state.IsWithdrawn)?.Request;
-        var isHeld = (await runs.GetQuestionsAsync(id, Token)).Any(one =>
-            one.QuestionId.StartsWith(Nondeterminism.QuestionPrefix, StringComparison.Ordinal)
-        );
-        var hasCalled = production.Calls.Any(call => call.Job == job);
-        return (leftOut?.Kind, added?.Kind) switch
+        var run = (await production.Host.Runs.GetAsync(production.Runs[job], Token))!;
+        var question = (await production.Host.Runs.GetQuestionsAsync(run.RunId, Token)).SingleOrDefault()?.QuestionId;
+        var added = (await RequestsAsync(production, job)).Find(state => state.Number > lastRequest && !state.IsWithdrawn)?.Request.Kind;
+        var called = production.Calls.FirstOrDefault(call => call.Job == job).Name;
+        var replaces = Recorded(before).Except(Recorded(after)).ToList() is [var old] ? old : null;
+        return (added, replaces) switch
         {
-            _ when isHeld && !hasCalled => StepOutcome.Held,
-            _ when (await runs.GetAsync(id, Token))!.Detail?.Contains("Sold out.", StringComparison.Ordinal) is true => StepOutcome.Fails,
-            (RequestKind.Model, RequestKind.Model) when hasCalled => StepOutcome.AsksModelAgain,
-            (RequestKind.Question, RequestKind.Question) => StepOutcome.AsksPersonAgain,
-            (not null, _) => StepOutcome.Diverges,
-            _ => (await runs.GetAsync(id, Token))!.Status == RunInfo.Completed ? StepOutcome.Resumes : StepOutcome.NotChecked,
+            _ when called is null && question?.StartsWith(Nondeterminism.QuestionPrefix, StringComparison.Ordinal) is true =>
+                StepOutcome.Held,
+            _ when run.Detail?.Contains("Sold out.", StringComparison.Ordinal) is true => StepOutcome.Fails,
+            (RequestKind.Model, { Op: "think" }) when called == replaces.Name => StepOutcome.AsksModelAgain,
+            (RequestKind.Question, { Op: "ask" }) when question is not null => StepOutcome.AsksPersonAgain,
+            _ when !Recorded(before).SetEquals(Recorded(after)) => StepOutcome.Diverges,
+            _ => run.Status == RunInfo.Completed ? StepOutcome.Resumes : StepOutcome.NotChecked,
         };
     }
+
+    /// <summary>Returns the calls of a program up to its wait, without the numbers that have no meaning.</summary>
+    private static HashSet<Line> Recorded(Line[] code) =>
+        [
+            .. code.TakeWhile((_, at) => at == 0 || code[at - 1].Name != "wait")
+                .SelectMany(line => line.Body is [] ? [line] : line.Body)
+                .Where(line => line.Op != "id")
+                .Select(line => line with { N = line.Op is "tell" or "sleep" or "receive" ? 0 : line.N, Body = [] }),
+        ];
 
     /// <summary>Returns the calls and waits in the history of a job's step.</summary>
     private static async Task<List<RequestState>> RequestsAsync(Production production, string job)

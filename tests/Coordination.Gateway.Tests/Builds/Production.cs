@@ -142,16 +142,20 @@ internal sealed class Production : IAsyncDisposable
         ];
     }
 
-    /// <summary>Returns the command that runs a program of the folder <c>builds</c> with this build.</summary>
+    /// <summary>Returns the command that runs a program of the folder <c>builds</c> with this build. Python's worker is the agent's own file, as in the tutorial.</summary>
     public string[] CommandOf(string name, Build build)
     {
         var file = $"build-{++files}.json";
         Folder.Write(file, JsonSerializer.Serialize(build, JsonSerializerOptions.Web));
-        return [.. language == "python" ? Sdk.Python($"builds/{name}.py") : Sdk.TypeScript($"builds/{name}.ts"), Folder.PathOf(file)];
+        return
+        [
+            .. language == "python" ? Sdk.Python($"builds/{(name == "worker" ? "edited" : name)}.py") : Sdk.TypeScript($"builds/{name}.ts"),
+            Folder.PathOf(file),
+        ];
     }
 
-    /// <summary>Ends waits without the replays that a running host would make of held steps meanwhile.</summary>
-    public void SkipWhileStopped(TimeSpan time) => database.Clock.SkipTo(database.Clock.GetUtcNow() + time);
+    /// <summary>Ends waits without the replays that held steps would get meanwhile.</summary>
+    public void SkipAtOnce(TimeSpan time) => database.Clock.SkipTo(database.Clock.GetUtcNow() + time);
 
     public async Task StopAsync()
     {

@@ -68,7 +68,9 @@ public sealed class The_deployment_check
     public async Task Needs_no_backend_for_a_step_of_the_oldest_defaults_or_for_the_answer_of_a_fallback(string sdk)
     {
         await using var production = new Production(sdk);
-        var build = new Build(new() { ["ticket"] = [new("think", "a"), new("fallback", "b"), new("tell", "mail"), Ask] });
+        var build = new Build(
+            new() { ["ticket"] = [new("think", "a"), new("fallback", "b"), new("picky", "c"), new("tell", "mail"), Ask] }
+        );
         await production.BeginAsync(build with { Defaults = "0.5" });
         var old = await production.ExportAsync("ticket", "old.json");
         await production.BeginAsync(build);
@@ -97,6 +99,20 @@ public sealed class The_deployment_check
             using var connection = await server.AcceptSocketAsync(Token);
             (await connection.ReceiveAsync(new byte[1], Token)).ShouldBe(0);
         }
+    }
+
+    [Theory, MemberData(nameof(Sdks))]
+    public async Task Reports_a_type_that_takes_a_default_for_a_renamed_member_of_a_result(string sdk)
+    {
+        await using var production = new Production(sdk);
+        await production.BeginAsync(new(new() { ["same"] = [new("receipt"), Ask], ["renamed"] = [new("receipt"), Ask] }));
+
+        var (steps, _) = await production.CheckAsync(
+            new(new() { ["same"] = [new("receipt"), Ask], ["renamed"] = [new("receipt", N: 1), Ask] })
+        );
+
+        steps.Select(step => step.Outcome).ShouldBe(["Resumes", "Diverges"]);
+        steps[1].Detail.ShouldContain("a value at /cents");
     }
 
     [Fact]

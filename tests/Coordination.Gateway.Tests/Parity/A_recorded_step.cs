@@ -75,7 +75,7 @@ public abstract class A_recorded_step(string language) : IAsyncDisposable
             {
                 ["unchanged"] = code,
                 ["amount"] = code,
-                ["prompt"] = [Pay, Think, new("sleep")],
+                ["prompt"] = [Pay, Think, Ask],
                 ["bug"] = code,
             }
         );
@@ -83,7 +83,7 @@ public abstract class A_recorded_step(string language) : IAsyncDisposable
             new(before.Code)
             {
                 ["amount"] = [.. code[..2], Pay with { N = 4_990 }, Ask],
-                ["prompt"] = [Pay, Think with { N = 1 }, new("sleep")],
+                ["prompt"] = [Pay, Think with { N = 1 }, Ask],
                 ["bug"] = [Think, new("bug", "sku")],
             }
         );

@@ -5,6 +5,7 @@ from typing import Any
 
 from pydantic import BaseModel, PydanticUserError, ValidationError
 
+from . import _renamed
 from ._json import Json, dump, load
 from ._scope import mistake
 
@@ -17,6 +18,7 @@ def load_recorded(value: Json, kind: Any) -> Any:
             f"{_name(kind)} gets another value at {place} each time it is validated, so a replay would differ. "
             "Make the field optional, and take its default from ctx.uuid, ctx.now or ctx.random."
         )
+    _renamed.report(value, first, kind)
     return first
 
 

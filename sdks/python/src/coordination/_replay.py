@@ -1,10 +1,12 @@
 """Executes an agent against an exported step."""
 
 import os
+import sys
 from contextlib import nullcontext
 from dataclasses import dataclass
 from typing import Generic
 
+from . import _values
 from ._json import Duration, JsonObject, load, milliseconds
 from ._serve import Lifespan
 from ._test_gateway import GatewayProcess
@@ -82,9 +84,13 @@ def replay(
     seconds = (milliseconds(timeout) or 0) / 1000
     gateway = GatewayProcess([agent], None, lifespan or nullcontext, None if mcp is None else os.fspath(mcp))
     answer: JsonObject = {}
+    modules = _modules_with(agent)
+    _values.main_modules.extend(modules)
     try:
         answer = gateway.ask(request, seconds)
     finally:
+        for module in modules:
+            _values.main_modules.remove(module)
         gateway.close(has_stopped=bool(answer))
     if error := answer.get("error"):
         raise ReplayError(error["message"])
@@ -97,3 +103,12 @@ def replay(
         case "suspended":
             raise ReplaySuspended(end["message"])
     raise gateway.agent_error or ReplayError(end["message"])
+
+
+def _modules_with(agent: Agent[In, Out]) -> list[str]:
+    """A program that defines classes for its agent in its main file has the agent there too."""
+    return [agent.function.__module__] + [
+        name
+        for name, module in list(sys.modules.items())
+        if any(value is agent for value in list(getattr(module, "__dict__", {}).values()))
+    ]

@@ -6,7 +6,7 @@ from typing import Any
 
 from pydantic import ValidationError
 
-from . import _values
+from . import _renamed, _values
 from ._json import Json, JsonObject, adapter, dump, encode, faults, load
 from ._recorded import dump_for_reader, load_recorded
 from ._scope import Function, current_scope
@@ -43,6 +43,7 @@ def read(recorded: Json, declared: Any, annotated: Any = Any) -> Any:
     if not (current_scope().has("keepsValueTypes") and _values.has_tags(recorded)):
         return load_recorded(recorded, declared or annotated)
     value = _values.restore(_values.without_lost_classes(recorded) if declared else recorded)
+    _renamed.report(recorded, value)
     try:
         return adapter(declared or Any).validate_python(value)
     except ValidationError:

@@ -78,7 +78,7 @@ def restore(thrown: JsonObject, failure: EffectFailure) -> EffectFailure:
     loaded = [kind for kind in _values.subclasses(Exception) if not issubclass(kind, Restored)]
     for name in thrown.get("classes", ()):
         # A function that defines a class makes a new one in every execution, and any of them may be the current one.
-        if bases := tuple(kind for kind in loaded if _values.name_of(kind) == name):
+        if bases := tuple(kind for kind in loaded if _values.is_named(kind, name)):
             try:
                 return _instance(bases, thrown, failure)
             except Exception as error:

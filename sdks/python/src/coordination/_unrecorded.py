@@ -37,10 +37,17 @@ class UnrecordedWork:
     def has_ids(self) -> bool:
         return bool(self._ids)
 
-    def note(self, problem: str, *, is_lost: bool = False, is_refused: bool = False) -> None:
+    def note(self, problem: str, *, is_lost: bool = False, is_refused: bool = False, is_skipped: bool = False) -> None:
         if problem not in self._known:
             self._known.add(problem)
-            self.unreported.append({"problem": problem, "isLost": is_lost, "isRefused": is_refused or None})
+            self.unreported.append(
+                {
+                    "problem": problem,
+                    "isLost": is_lost,
+                    "isRefused": is_refused or None,
+                    "isSkipped": is_skipped or None,
+                }
+            )
 
     def changed_context(self, tool: str) -> None:
         self.changed = (

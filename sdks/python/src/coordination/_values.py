@@ -19,6 +19,9 @@ _COLLECTIONS = (tuple, set, frozenset)
 _BINARY = (bytes, bytearray)
 _FACTORIES: dict[str, Any] = {kind.__name__: kind for kind in (list, dict, set, int, float, str)}
 
+main_modules: list[str] = []
+"""During an offline replay, the modules that the test has imported and that may have been `__main__` in production."""
+
 
 class Unrecordable(ValueError):
     """A value would not come back equal. The message names its class, and never quotes it."""
@@ -97,6 +100,11 @@ def without_lost_classes(written: Json) -> Json:
     return members
 
 
+def untagged(written: Json) -> Json:
+    """Return the members of a value that was recorded with its class, and any other value as it is."""
+    return written.get("json", written.get("fields")) if isinstance(written, dict) and _TAG in written else written
+
+
 def has_tags(written: Json) -> bool:
     if isinstance(written, dict):
         return _TAG in written or any(map(has_tags, written.values()))
@@ -124,6 +132,10 @@ def with_sorted_sets(value: Any, *, exclude_defaults: bool = False) -> Json:
 
 def name_of(kind: type) -> str:
     return f"{kind.__module__}:{kind.__qualname__}"
+
+
+def is_named(kind: type, name: str) -> bool:
+    return name_of(kind) == name or (kind.__module__ in main_modules and name == f"__main__:{kind.__qualname__}")
 
 
 def subclasses(base: type) -> Iterator[type]:
@@ -212,7 +224,7 @@ def class_named(name: str) -> Any:
     if isinstance(found, type):
         return found
     # A class that a function defines, or a generic one with its arguments, is no member of its module.
-    if local := [kind for kind in subclasses(object) if kind.__qualname__ == path and name_of(kind) == name]:
+    if local := [kind for kind in subclasses(object) if kind.__qualname__ == path and is_named(kind, name)]:
         return local[-1]
     raise Unrecordable(f"The recorded result has the class {name}, which is not loaded. Import it at module level.")
 

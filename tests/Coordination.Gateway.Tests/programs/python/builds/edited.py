@@ -10,7 +10,7 @@ from pathlib import Path
 
 from pydantic import field_validator
 
-from coordination import Context, Model, PermanentFailure, agent
+from coordination import Context, Model, ModelAnswer, PermanentFailure, agent, serve
 
 sys.path.append(str(Path(__file__).parent.parent))
 import outside
@@ -47,6 +47,18 @@ class Job(Model):
         return value
 
 
+class Declined(Exception):
+    pass
+
+
+class Receipt(Model):
+    cents: int
+
+
+class Renamed(Model):
+    amount: int = 0
+
+
 class Note(Model):
     text: str
 
@@ -75,6 +87,9 @@ async def execute(line: Line, value: str, job: Job, ctx: Context) -> str | None:
     async def call(*_: object) -> str | None:
         return await outside.call(job.port, job.id, line.op, name)
 
+    def check(answer: ModelAnswer) -> str | None:
+        return None if answer.model == "second" else "It is of the first model."
+
     match line.op:
         case "pay":
             await ctx.effect("pay", "keyed", {"cents": n}, call, key=name)
@@ -82,10 +97,30 @@ async def execute(line: Line, value: str, job: Job, ctx: Context) -> str | None:
             await ctx.effect("tell", "irreversible", {"text": value}, call, key=name)
         case "look":
             return await ctx.read("look", {"name": name, "n": n}, call)
-        case "think" | "fallback":
+        case "receipt":
+
+            async def receipt() -> Receipt:
+                return Receipt(cents=500)
+
+            return str(
+                await ctx.read("receipt", None, receipt, **({"returns": [Receipt, Renamed][n]} if n < 2 else {}))
+            )
+        case "decline":
+
+            async def decline() -> None:
+                raise Declined from PermanentFailure("No.")
+
+            try:
+                await ctx.read("decline", None, decline)
+            except Declined as failure:
+                ctx.missing("the card", failure)
+                return "declined"
+        case "think" | "fallback" | "picky":
             from openai import AsyncOpenAI
 
-            client = AsyncOpenAI(**ctx.model("main" if line.op == "think" else "chain"))
+            client = AsyncOpenAI(
+                **ctx.model("main" if line.op == "think" else "chain", check=check if line.op == "picky" else None)
+            )
             messages = [{"role": "user", "content": f"{job.id} {name} {n}"}]
             return (await client.chat.completions.create(model=line.op, messages=messages)).choices[0].message.content
         case "id":
@@ -121,3 +156,7 @@ async def execute(line: Line, value: str, job: Job, ctx: Context) -> str | None:
         case "crash":
             os._exit(3)
     return None
+
+
+if __name__ == "__main__":
+    serve([support, echo], defaults=build.defaults)

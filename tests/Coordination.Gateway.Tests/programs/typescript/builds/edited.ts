@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { request } from 'node:http'
-import { agent, PermanentFailure, type Context } from 'coordination-agents'
+import { agent, PermanentFailure, type Context, type ModelAnswer } from 'coordination-agents'
 import { z } from 'zod'
 import * as outside from '../outside.ts'
 
@@ -12,7 +12,7 @@ type Line = { op: string; name: string; n: number; body: Line[] }
 type Build = { code: Record<string, Line[]>; defaults: string; definition: string | null; banned: string | null }
 
 export const build = JSON.parse(readFileSync(process.argv[2]!, 'utf8')) as Build
-const { default: OpenAI } = /"(think|fallback)"/.test(JSON.stringify(build)) ? await import('openai') : {}
+const { default: OpenAI } = /"(think|fallback|picky)"/.test(JSON.stringify(build)) ? await import('openai') : {}
 
 const Job = z.object({ id: z.string().refine(id => id !== build.banned, 'The id is banned.'), port: z.int() })
 type Job = z.infer<typeof Job>
@@ -39,9 +39,15 @@ async function execute({ op, name, n, body }: Line, value: string, job: Job, ctx
       return void (await ctx.effect('tell', 'irreversible', { text: value }, call, { key: name }))
     case 'look':
       return ctx.read('look', { name, n }, call)
+    case 'receipt': {
+      const returns = n === 0 ? z.object({ cents: z.int() }) : z.object({ amount: z.int().default(0) })
+      return JSON.stringify(await ctx.read('receipt', null, () => ({ cents: 500 }), { returns: returns as z.ZodType }))
+    }
     case 'think':
+    case 'picky':
     case 'fallback': {
-      const { chat } = new OpenAI!(ctx.model(op === 'think' ? 'main' : 'chain'))
+      const check = ({ model }: ModelAnswer) => (model === 'second' ? undefined : 'It is of the first model.')
+      const { chat } = new OpenAI!(ctx.model(op === 'think' ? 'main' : 'chain', op === 'picky' ? { check } : {}))
       const answer = await chat.completions.create({ model: op, messages: [{ role: 'user', content: `${job.id} ${name} ${n}` }] })
       return answer.choices[0]!.message.content
     }
