@@ -23,7 +23,7 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
     private readonly int failedBefore = session.Models.Failed;
     private Action<bool?>? report;
     private ReceivedAnswer? received;
-    private PendingCall? lastCall;
+    private string? firstPromptHash;
     private (int Index, bool HasNext) answeredBy;
 
     /// <summary>The first model that may still answer, and why those before it may not.</summary>
@@ -53,7 +53,7 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
     /// </summary>
     public async Task ReceiveAsync(PendingCall call, ChatResponse response)
     {
-        lastCall = call;
+        firstPromptHash ??= call.Request.Hash;
         var answer = received = new ReceivedAnswer(session, call);
         if (answer.Recorded is null && client?.GetService<CheckedChatClient>()?.Remote is { } remote)
         {
@@ -107,7 +107,7 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
                     prompt = [.. original.Take(count), .. progress];
                     Iterations?.EnforcesFormat = false;
                 }
-                else if (lastCall is not null && RecordedFallbacks.Follow(session, lastCall))
+                else if (RecordedFallbacks.Next(session, firstPromptHash) is not null)
                 {
                     (prompt, repaired) = ([.. original.Take(count), .. progress], null);
                     Iterations?.EnforcesFormat = false;

@@ -55,7 +55,8 @@ internal sealed class ModelTries(
                 new Request(RequestKind.Model, JournalKind.ModelName, hashes[0])
                 {
                     Model =
-                        (routes is [_] ? RecordedFallbacks.ModelOf(session, hashes[0]) : null) ?? CallingAgent.Qualify(usable[0].To.Model),
+                        (routes is [_] ? RecordedFallbacks.Next(session, hashes[0])?.Model : null)
+                        ?? CallingAgent.Qualify(usable[0].To.Model),
                     Form = Form,
                     IsChecked = session.Defaults.RecordsVerdicts && session.Policy.HasHistory && Operation == "chat" ? IsChecked : null,
                     Content = () => Divergence.NodeOf(new JournaledPrompt(parts.Value, PromptGap.None).ToJson()),

@@ -6,16 +6,10 @@ internal static class RecordedFallbacks
     /// <summary>The member of an intent's arguments that says why a fallback was asked.</summary>
     public const string Cause = "fallbackCause";
 
-    /// <summary>Returns the model at which the step has asked this prompt as a fallback; null if there is none.</summary>
-    public static string? ModelOf(EffectSession session, string hash) => Find(session, request => request.Hash == hash)?.Model;
-
-    /// <summary>Whether the step has asked a fallback right after this call.</summary>
-    public static bool Follow(EffectSession session, PendingCall call) =>
-        Find(session, request => request.After == call.Request.Number) is not null;
-
-    /// <summary>A check of C# code has the build's own chain, so it must report a fallback that the build has removed.</summary>
-    private static Request? Find(EffectSession session, Func<Request, bool> condition)
+    /// <summary>Returns the next recorded request with this prompt, if it has gone to a fallback.</summary>
+    public static Request? Next(EffectSession session, string? promptHash)
     {
+        // A check of C# code has the build's own chain, so it must report a fallback that the build has removed.
         if (session is not ({ Settings.Offline: not null } or { Settings.InPlaceOfCall: not null, IsRemote: true }))
         {
             return null;
@@ -26,8 +20,7 @@ internal static class RecordedFallbacks
         {
             next = session
                 .Scheduler.Current.Scope.Replay.Matcher.Unmatched.Select(state => state.Request)
-                .Where(request => request.Kind == RequestKind.Model && condition(request))
-                .MinBy(request => request.Number);
+                .FirstOrDefault(request => request.Kind == RequestKind.Model && request.Hash == promptHash);
         }
 
         return next?.Key is { } key && UntrustedJson.Parse(session.Find(key)?.Args)?.At(Cause).AsString() is not null ? next : null;

@@ -77,6 +77,9 @@ public sealed class Any_edit_of_a_program(ITestOutputHelper output)
             (RequestKind.Model, { Op: "think" }) when called == replaces.Name => StepOutcome.AsksModelAgain,
             (RequestKind.Question, { Op: "ask" }) when question is not null => StepOutcome.AsksPersonAgain,
             _ when !Recorded(before).SetEquals(Recorded(after)) => StepOutcome.Diverges,
+            // A wait that now follows another call begins anew.
+            (RequestKind.Question, _) when question is not null => StepOutcome.AsksPersonAgain,
+            (RequestKind.Message or RequestKind.Sleep, _) => StepOutcome.Diverges,
             _ => run.Status == RunInfo.Completed ? StepOutcome.Resumes : StepOutcome.NotChecked,
         };
     }
