@@ -25,7 +25,11 @@ internal static class ReplayOperation
         var context = TestAgentContext.FromExport(file, run, stepId, message.Flag("withCheckpoints"), new(agent.Options, services));
         try
         {
-            var output = await context.ReplayAsync(agent.Adapter, cancellationToken);
+            var output = await context.ReplayRemoteAsync(
+                (input, omitted, stop) =>
+                    agent.Adapter.ExecuteAsync(services, agent.Adapter.InputOf(input, omitted, context), context, stop),
+                cancellationToken
+            );
             var recorded = run.Steps.First(step => step.Id == stepId).Output;
             return new
             {

@@ -73,12 +73,17 @@ public sealed partial class TestAgentContext
         return await ReplayAsync(stop => agent.ExecuteAsync(input, this, stop), cancellationToken);
     }
 
-    /// <summary>Like the public method, for an agent in another program. Its submissions and messages are replayed too, because it has no client to replace.</summary>
-    internal async Task<JsonElement> ReplayAsync(AgentAdapter agent, CancellationToken cancellationToken)
+    /// <summary>Replays an agent in another program. Its submissions and messages are replayed too, because it has no client to replace.</summary>
+    /// <param name="execute">Executes the agent with the step's input and the values that its caller has omitted.</param>
+    /// <param name="cancellationToken">Cancels the replay.</param>
+    internal async Task<JsonElement> ReplayRemoteAsync(
+        Func<JsonElement, JsonElement?, CancellationToken, Task<JsonElement>> execute,
+        CancellationToken cancellationToken
+    )
     {
-        var input = agent.InputOf(JsonElement.Parse(Course.Step.Input ?? "null"), Course.Step.OmittedInput, this);
         CurrentStep.Value = OfflineCaller(Session);
-        var output = await ReplayAsync(stop => agent.ExecuteAsync(Services!, input, this, stop), cancellationToken);
+        var input = JsonElement.Parse(Course.Step.Input ?? "null");
+        var output = await ReplayAsync(stop => execute(input, Course.Step.OmittedInput, stop), cancellationToken);
         if (!Course.SkipsEarlierAttempts)
         {
             Course.SentCommands();
