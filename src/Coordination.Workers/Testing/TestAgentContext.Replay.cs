@@ -70,7 +70,7 @@ public sealed partial class TestAgentContext
         var sent = JsonElement.Parse(Course.Step.Input ?? "null");
         var values = CallerValues.Of(sent, Course.Step.OmittedInput, typeof(TInput));
         var input = Recorded<TInput>(CallerValues.AddTo(sent, values, this).GetRawText(), "input");
-        return await ReplayAsync(stop => agent.ExecuteAsync(input, this, stop), cancellationToken);
+        return await FollowCourseAsync(stop => agent.ExecuteAsync(input, this, stop), cancellationToken);
     }
 
     /// <summary>Replays an agent in another program. Its submissions and messages are replayed too, because it has no client to replace.</summary>
@@ -83,7 +83,7 @@ public sealed partial class TestAgentContext
     {
         CurrentStep.Value = OfflineCaller(Session);
         var input = JsonElement.Parse(Course.Step.Input ?? "null");
-        var output = await ReplayAsync(stop => execute(input, Course.Step.OmittedInput, stop), cancellationToken);
+        var output = await FollowCourseAsync(stop => execute(input, Course.Step.OmittedInput, stop), cancellationToken);
         if (!Course.SkipsEarlierAttempts)
         {
             Course.SentCommands();
@@ -92,7 +92,10 @@ public sealed partial class TestAgentContext
         return Course.Diverged is { } diverged ? throw diverged : output;
     }
 
-    private async Task<TOutput> ReplayAsync<TOutput>(Func<CancellationToken, Task<TOutput>> execute, CancellationToken cancellationToken)
+    private async Task<TOutput> FollowCourseAsync<TOutput>(
+        Func<CancellationToken, Task<TOutput>> execute,
+        CancellationToken cancellationToken
+    )
     {
         if (Interlocked.Exchange(ref isReplayed, true))
         {
