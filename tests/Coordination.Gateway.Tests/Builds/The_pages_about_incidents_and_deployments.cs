@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Gateway.Tests.Builds;
 
-[Trait("tier", "ci"), Trait("req", "TRC-06")]
+[Trait("tier", "wide")]
 public sealed class The_pages_about_incidents_and_deployments
 {
     public static TheoryData<string> Sdks => Sdk.Names;
