@@ -89,7 +89,10 @@ internal static class ExportCommand
                     _ =>
                     {
                         invocation.Output.Line($"Wrote {file}. It contains the run's inputs, outputs and model answers.");
-                        invocation.Output.Line($"Steps to replay in a test: {string.Join(", ", replayable.DefaultIfEmpty("none"))}");
+                        invocation.Output.Line(
+                            $"Steps to replay with TestAgentContext.FromExport: {string.Join(", ", replayable.DefaultIfEmpty("none"))}"
+                        );
+                        invocation.Output.Line("In Python and TypeScript, pass the file to the function replay.");
                         foreach (var one in run.Steps.Where(one => one.Unavailable is not null))
                             invocation.Output.Line($"Step {one.Id} cannot be replayed: {one.Unavailable}.");
                     }

@@ -41,6 +41,7 @@ public sealed partial class Every_command_and_route(WatchedInstallation site) : 
     private static readonly Dictionary<string, string> Bookkeeping = new(StringComparer.Ordinal)
     {
         ["monitor_operation"] = "The process that carries out an audited operation takes and ends its lease.",
+        ["monitor_answer"] = "The first request with an idempotency key records how it has spelled the key.",
         ["feed_run"] = "A reader of a feed numbers its events.",
         ["feed_event"] = "A reader of a feed numbers its events.",
     };
