@@ -14,7 +14,7 @@ namespace Coordination.Host.Replays;
 internal static class DeploymentCommand
 {
     private const string OutsideCallsLimit =
-        "The program and its agents' code ran. HTTP requests outside the context were refused, except in ctx.unrecorded, but any other call was really made.";
+        "The program and its agents' code ran. An SDK of release 0.7 refuses most HTTP requests outside the context, but any other call was really made.";
 
     public static Command Build(Terminal terminal) =>
         new("deployment", "Check a new build of a program before it is deployed.") { Check(terminal) };
