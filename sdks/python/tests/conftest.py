@@ -13,7 +13,7 @@ from coordination._worker import Worker
 # Every test host and program has the newest defaults. A test of older behavior names its release.
 os.environ["Coordination__Defaults"] = _defaults.KNOWN[-1]  # noqa: SIM112
 
-SCHEMA = json.loads((Path(__file__).parents[3] / "docs/reference/gateway-protocol.json").read_text())
+SCHEMA = json.loads((Path(__file__).parents[3] / "docs/reference/gateway-protocol.json").read_bytes())
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:

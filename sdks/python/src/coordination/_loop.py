@@ -2,6 +2,7 @@
 
 import asyncio
 import functools
+import sys
 import threading
 import traceback
 from collections.abc import Callable
@@ -13,11 +14,16 @@ from ._scope import DURABLE_LIMIT, FROM_THREAD, SCOPE, TIME_LIMITS, Scope, StepT
 from ._threads import ThreadJob
 from .errors import PermanentFailure
 
+if sys.platform == "win32":
+    from ._windows import WindowsLoop as SystemLoop
+else:
+    from asyncio import SelectorEventLoop as SystemLoop
+
 T = TypeVar("T")
 Args = TypeVarTuple("Args")
 
 
-class ActivationLoop(asyncio.SelectorEventLoop):
+class ActivationLoop(SystemLoop):
     """Notifies each scope of its callbacks, tasks and thread jobs. It overrides only public methods."""
 
     def call_soon(
