@@ -1,9 +1,8 @@
-using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 
 namespace Coordination.Store.Sqlite;
 
-internal sealed class SqliteDatabase(SqliteStoreOptions options, TimeProvider time) : StoreDatabase
+internal sealed class SqliteDatabase(SqliteStoreOptions options, TimeProvider time) : StoreDatabase, IDisposable
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
@@ -12,7 +11,11 @@ internal sealed class SqliteDatabase(SqliteStoreOptions options, TimeProvider ti
     public override string Name => $"SQLite file {options.Path}";
 
     public override void Use(DbContextOptionsBuilder builder, string historyTable) =>
-        builder.UseSqlite(options.ConnectionString, sqlite => sqlite.MigrationsHistoryTable(historyTable));
+        builder
+            .UseSqlite(options.ConnectionString, sqlite => sqlite.MigrationsHistoryTable(historyTable))
+            .AddInterceptors(SqliteConnections.ForEfCore);
+
+    public void Dispose() => SqliteConnections.ClosePooled(options);
 
     public override async Task<IReadOnlySet<string>> AppliedAsync(string historyTable, CancellationToken cancellationToken)
     {
@@ -23,8 +26,7 @@ internal sealed class SqliteDatabase(SqliteStoreOptions options, TimeProvider ti
             return applied;
         }
 
-        await using var connection = new SqliteConnection(options.ConnectionString);
-        await connection.OpenAsync(cancellationToken);
+        await using var connection = SqliteConnections.Open(options);
         await using var command = connection.CreateCommand();
         command.CommandText = "SELECT count(*) FROM sqlite_master WHERE name = $table";
         command.Parameters.AddWithValue("$table", historyTable);
@@ -45,8 +47,7 @@ internal sealed class SqliteDatabase(SqliteStoreOptions options, TimeProvider ti
 
     public override async Task RunAsync(string statements, CancellationToken cancellationToken)
     {
-        await using var connection = new SqliteConnection(options.ConnectionString);
-        await connection.OpenAsync(cancellationToken);
+        await using var connection = SqliteConnections.Open(options);
         await using var transaction = connection.BeginTransaction();
         await using var command = connection.CreateCommand();
         command.Transaction = transaction;
@@ -93,8 +94,7 @@ internal sealed class SqliteDatabase(SqliteStoreOptions options, TimeProvider ti
 
     private void RemoveStaleLock()
     {
-        using var connection = new SqliteConnection(options.ConnectionString);
-        connection.Open();
+        using var connection = SqliteConnections.Open(options);
         using var command = connection.CreateCommand();
         command.CommandText = "SELECT count(*) FROM sqlite_master WHERE name = '__EFMigrationsLock'";
         if ((long)command.ExecuteScalar()! > 0)

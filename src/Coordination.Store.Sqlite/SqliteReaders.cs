@@ -1,5 +1,4 @@
 using System.Data.Common;
-using Microsoft.Data.Sqlite;
 
 namespace Coordination.Store.Sqlite;
 
@@ -34,6 +33,10 @@ internal sealed class SqliteReaders(SqliteStoreOptions options) : IDisposable
             if (!isKept)
             {
                 commands.Dispose();
+                if (Volatile.Read(ref closed))
+                {
+                    SqliteConnections.ClosePooled(options);
+                }
             }
         }
     }
@@ -49,6 +52,8 @@ internal sealed class SqliteReaders(SqliteStoreOptions options) : IDisposable
         {
             commands.Dispose();
         }
+
+        SqliteConnections.ClosePooled(options);
     }
 
     private PreparedCommands? Take()
@@ -75,8 +80,7 @@ internal sealed class SqliteReaders(SqliteStoreOptions options) : IDisposable
 
     private PreparedCommands Open()
     {
-        var connection = new SqliteConnection(options.ConnectionString);
-        connection.Open();
+        var connection = SqliteConnections.Open(options);
         options.Opened?.Invoke(connection);
         return new PreparedCommands(connection);
     }

@@ -223,6 +223,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         var hasLock = writeLock.Wait(LastLockWait);
         var over = hasLock && shared is { } all ? Commit(all) : null;
         Discard();
+        SqliteConnections.ClosePooled(options);
         if (hasLock)
         {
             writeLock.Release();
@@ -238,8 +239,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
             Directory.CreateDirectory(folder);
         }
 
-        var opened = new SqliteConnection(options.ConnectionString);
-        opened.Open();
+        var opened = SqliteConnections.Open(options);
         SqliteChain.AddTo(opened);
         using var pragma = opened.CreateCommand();
         // FULL makes an acknowledged commit survive a power failure, which WAL alone does not guarantee. MEMORY keeps savepoint undo data out of
