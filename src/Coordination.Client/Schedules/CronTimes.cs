@@ -11,12 +11,12 @@ internal sealed class CronTimes
 
     /// <summary>An occurrence matches any of them.</summary>
     private readonly CronExpression[] expressions;
-    private readonly TimeZoneInfo zone;
+    private readonly ZoneRules zone;
 
     /// <summary>Whether the times occur twice when the clocks repeat them. A fixed time occurs once.</summary>
     private readonly bool isInterval;
 
-    private CronTimes(string cron, CronExpression[] expressions, TimeZoneInfo zone) =>
+    private CronTimes(string cron, CronExpression[] expressions, ZoneRules zone) =>
         (Cron, this.expressions, this.zone, isInterval) = (cron, expressions, zone, IsInterval(cron));
 
     /// <summary>The expression with single spaces between its fields.</summary>
@@ -57,7 +57,7 @@ internal sealed class CronTimes
             );
         }
 
-        var times = new CronTimes(text, parsed, FindZone(zone, SystemZone));
+        var times = new CronTimes(text, parsed, FindZone(zone, ZoneRules.Find));
         return times.After(DateTimeOffset.UnixEpoch) is null
             ? throw Invalid("it never occurs, because no month that it names has such a day")
             : times;
@@ -109,15 +109,15 @@ internal sealed class CronTimes
 
     public bool Includes(DateTimeOffset time) => After(time.AddSeconds(-1)) == time;
 
-    public DateTimeOffset InZone(DateTimeOffset time) => TimeZoneInfo.ConvertTime(time, zone);
+    public DateTimeOffset InZone(DateTimeOffset time) => time.ToOffset(zone.OffsetAt(time.UtcDateTime));
 
     /// <summary>Finds a zone that means the same on every host.</summary>
     /// <exception cref="ArgumentException">The name is no IANA name, or this machine has no time zone database.</exception>
-    internal static TimeZoneInfo FindZone(string zone, Func<string, TimeZoneInfo?> find)
+    internal static ZoneRules FindZone(string zone, Func<string, ZoneRules?> find)
     {
         if (string.Equals(zone, "UTC", StringComparison.OrdinalIgnoreCase))
         {
-            return TimeZoneInfo.Utc;
+            return ZoneRules.Utc;
         }
 
         // The database's folder also has lower-case entries that are no portable zones: localtime, posixrules, right/...
@@ -125,15 +125,19 @@ internal sealed class CronTimes
             zone is { Length: > 0 and <= 64 }
             && char.IsAsciiLetterUpper(zone[0])
             && zone.All(c => char.IsAsciiLetterOrDigit(c) || c is '/' or '_' or '-' or '+');
-        if (isName && find(zone) is { HasIanaId: true } found)
+        if (isName && find(zone) is { } found)
         {
             return found;
         }
 
         throw new ArgumentException(
             isName && find("America/New_York") is null
-                ? $"The time zone '{zone}' cannot be resolved, because this machine has no IANA time zone database. Install the package tzdata "
-                    + "(on Windows, turn InvariantGlobalization off), or use UTC."
+                ? $"The time zone '{zone}' cannot be resolved, because this machine has no IANA time zone database. "
+                    + (
+                        OperatingSystem.IsWindows()
+                            ? "On Windows, .NET finds IANA names with ICU, which this program runs without. Turn its InvariantGlobalization and UseNls off, or use UTC."
+                            : "Install the package tzdata (on Windows, turn InvariantGlobalization off), or use UTC."
+                    )
                 : $"The time zone '{Text.Bounded(zone ?? "", 64)}' is unknown. Use an IANA name in its exact spelling, such as Europe/Berlin, America/New_York or UTC.",
             nameof(zone)
         );
@@ -145,8 +149,6 @@ internal sealed class CronTimes
     private static bool IsInterval(string cron) =>
         cron.ToLowerInvariant() is "@every_minute" or "@hourly"
         || cron.Split(' ').Take(DayOfMonth).Any(part => part.Any(c => c is '*' or '?' or '-' or '/'));
-
-    private static TimeZoneInfo? SystemZone(string name) => TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) ? zone : null;
 
     private static string? Fault(string[] fields, string text) =>
         text.Length > MaxLength ? $"it has more than {MaxLength} characters"

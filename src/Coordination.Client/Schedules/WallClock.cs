@@ -10,19 +10,19 @@ internal static class WallClock
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
     /// <summary>Returns a lower bound of the times that the clock shows after an instant, even if it is about to be set back.</summary>
-    public static DateTime LowestAfter(TimeZoneInfo zone, DateTime instant) =>
-        instant.AddTicks(Math.Min(zone.GetUtcOffset(instant).Ticks, zone.GetUtcOffset(instant + Day).Ticks));
+    public static DateTime LowestAfter(ZoneRules zone, DateTime instant) =>
+        instant.AddTicks(Math.Min(zone.OffsetAt(instant).Ticks, zone.OffsetAt(instant + Day).Ticks));
 
     /// <summary>Returns when the clock first reaches or skips a time, and when it shows that time again, if it does.</summary>
-    public static (DateTime First, DateTime? Again) InstantsOf(TimeZoneInfo zone, DateTime wall)
+    public static (DateTime First, DateTime? Again) InstantsOf(ZoneRules zone, DateTime wall)
     {
-        var (before, after) = (zone.GetUtcOffset(wall - Day), zone.GetUtcOffset(wall + Day));
+        var (before, after) = (zone.OffsetAt(wall - Day), zone.OffsetAt(wall + Day));
         if (before == after)
         {
             return (wall - before, null);
         }
 
-        return (zone.GetUtcOffset(wall - before) == before, zone.GetUtcOffset(wall - after) == after) switch
+        return (zone.OffsetAt(wall - before) == before, zone.OffsetAt(wall - after) == after) switch
         {
             (true, true) => (wall - before, wall - after),
             (true, false) => (wall - before, null),
@@ -32,13 +32,13 @@ internal static class WallClock
     }
 
     /// <summary>Finds the first second with the later offset by bisection.</summary>
-    private static DateTime ChangeBetween(TimeZoneInfo zone, DateTime early, DateTime late)
+    private static DateTime ChangeBetween(ZoneRules zone, DateTime early, DateTime late)
     {
-        var offset = zone.GetUtcOffset(late);
+        var offset = zone.OffsetAt(late);
         while ((long)(late - early).TotalSeconds / 2 is > 0 and var half)
         {
             var middle = early.AddSeconds(half);
-            (early, late) = zone.GetUtcOffset(middle) == offset ? (early, middle) : (middle, late);
+            (early, late) = zone.OffsetAt(middle) == offset ? (early, middle) : (middle, late);
         }
 
         return late;

@@ -87,6 +87,8 @@ internal static class CoordinationCommand
     {
         // The parser translates its messages and reads numbers by culture. The caller keeps its own culture, because this method is async.
         CultureInfo.CurrentCulture = CultureInfo.CurrentUICulture = CultureInfo.InvariantCulture;
+        if (OperatingSystem.IsWindows())
+            ZoneRules.Find = Schedules.BundledZones.Find;
         var parser = new ParserConfiguration { ResponseFileTokenReplacer = new ResponseFiles().TryRead };
         var arguments = Build(terminal).Parse(Schedules.SchedulesCommand.JoinMacros(args), parser);
         // What is wrong fits in a line; the whole help would hide it. Only who names no command needs the list of them.

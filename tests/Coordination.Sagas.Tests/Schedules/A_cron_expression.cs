@@ -51,7 +51,7 @@ public sealed class A_cron_expression
         Should
             .Throw<ArgumentException>(() => CronTimes.FindZone("Europe/Berlin", _ => null))
             .Message.ShouldContain("Install the package tzdata");
-        CronTimes.FindZone("UTC", _ => null).ShouldBe(TimeZoneInfo.Utc);
+        CronTimes.FindZone("UTC", _ => null).ShouldBe(ZoneRules.Utc);
     }
 
     [Fact]
