@@ -26,6 +26,10 @@ internal static class CanonicalForms
         return differs ? [canonical, Verbatim(value)] : [canonical];
     }
 
+    /// <summary>The canonical form of the value with each of its texts changed.</summary>
+    public static byte[] Rewritten(JsonElement value, Func<string, string> change) =>
+        CanonicalJson.WithText(value, text => Nfc.Of(change(text)));
+
     public static byte[] Verbatim(JsonElement value) => CanonicalJson.WithText(value, text => text);
 
     /// <summary>The hexadecimal SHA-256 of each form.</summary>

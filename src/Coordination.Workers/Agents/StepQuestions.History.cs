@@ -12,7 +12,7 @@ internal sealed partial class StepQuestions
 
     public T AskBlocking<T>(StepScheduler scheduler, string questionId, string question, QuestionTerms terms)
     {
-        var request = session!.Policy.BlockingQuestion(new Request(RequestKind.Question, questionId, Digest.Of(question)));
+        var request = session!.Policy.BlockingQuestion(new Request(RequestKind.Question, questionId, HashOf(questionId, question)));
         return scheduler.Current.Scope.Threads.Block(ScheduleAsync<T>(request, question, terms, isBlocking: true, CancellationToken.None));
     }
 
@@ -27,7 +27,7 @@ internal sealed partial class StepQuestions
         session is not { Policy.HasHistory: true }
             ? AskWithoutHistoryAsync<T>(questionId, question, terms, cancellationToken)
             : ScheduleAsync<T>(
-                new Request(RequestKind.Question, questionId, Digest.Of(terms.Identify(question))) { Tool = tool },
+                new Request(RequestKind.Question, questionId, HashOf(questionId, terms.Identify(question))) { Tool = tool },
                 question,
                 terms,
                 isBlocking: false,
@@ -81,6 +81,22 @@ internal sealed partial class StepQuestions
             },
             cancellationToken
         );
+    }
+
+    /// <summary>Returns the hash of a question's text, or that of the recorded question which differs only in its <see cref="LineEnds"/>.</summary>
+    private string HashOf(string questionId, string text)
+    {
+        var own = Digest.Of(text);
+        if (!text.Contains('\n', StringComparison.Ordinal))
+        {
+            return own;
+        }
+
+        lock (session!.Scheduler.Gate)
+        {
+            var recorded = session.Scheduler.History.LoadedNamed(RequestKind.Question, questionId).Select(state => state.Request.Hash);
+            return LineEnds.All.Select(end => Digest.Of(LineEnds.With(end, text))).Prepend(own).FirstOrDefault(recorded.Contains) ?? own;
+        }
     }
 
     /// <summary>Whether a changed path has left an earlier question behind, and nothing was done after it.</summary>

@@ -80,6 +80,6 @@ internal static class AttemptFailures
     private static string StackTraceOf(Exception exception)
     {
         var cause = exception.GetBaseException();
-        return $"{exception.GetType().Name}{(ReferenceEquals(cause, exception) ? "" : $" by {cause.GetType().Name}")}{Environment.NewLine}{cause.StackTrace}";
+        return $"{exception.GetType().Name}{(ReferenceEquals(cause, exception) ? "" : $" by {cause.GetType().Name}")}\n{cause.StackTrace?.Replace(Environment.NewLine, "\n", StringComparison.Ordinal)}";
     }
 }

@@ -13,6 +13,9 @@ internal sealed record Divergence(string Call, string Summary, string Recorded, 
 {
     public const string Nothing = "(nothing)";
 
+    private const string OtherLineEnds =
+        " The texts differ only in their line ends. A string literal has those of its source file, so check the sources out with the same ones everywhere.";
+
     private const int Context = 60;
     private const int MaxShown = 400;
 
@@ -29,10 +32,13 @@ internal sealed record Divergence(string Call, string Summary, string Recorded, 
                 ? "options" + path[".further".Length..]
                 : path
         ).TrimStart('.');
-        return new(call, path.Length == 0 ? $"{what}." : $"{what}, first at {path}.", Excerpt(left, from), Excerpt(right, from))
+        var cause = left != right && WithLf(left) == WithLf(right) ? OtherLineEnds : "";
+        return new(call, (path.Length == 0 ? $"{what}." : $"{what}, first at {path}.") + cause, Excerpt(left, from), Excerpt(right, from))
         {
             Path = path.Length == 0 ? null : path,
         };
+
+        static string WithLf(string json) => json.Replace(@"\r\n", @"\n", StringComparison.Ordinal);
     }
 
     public static string Excerpt(string text, int from = 0) =>

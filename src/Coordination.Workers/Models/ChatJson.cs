@@ -11,15 +11,21 @@ internal static class ChatJson
 {
     public static readonly JsonSerializerOptions Options = new(AIJsonUtilities.DefaultOptions)
     {
+        // The default is the system's line end, and this JSON is indented.
+        NewLine = "\n",
         TypeInfoResolver = AIJsonUtilities.DefaultOptions.TypeInfoResolver!.WithAddedModifier(type =>
             type.PolymorphismOptions?.UnknownDerivedTypeHandling = JsonUnknownDerivedTypeHandling.FallBackToNearestAncestor
         ),
         Converters = { ApplicationConverters.Instance },
     };
 
+    /// <summary>What the providers' adapters write for a tool's arguments and results, as on Linux.</summary>
+    public static readonly JsonSerializerOptions Sent = new(AIJsonUtilities.DefaultOptions) { NewLine = "\n" };
+
     /// <summary>For the schema of a typed answer, which is read with the application's converters.</summary>
     public static readonly JsonSerializerOptions Schemas = new(AIJsonUtilities.DefaultOptions)
     {
+        NewLine = "\n",
         Converters = { ApplicationConverters.Instance },
     };
 

@@ -46,7 +46,10 @@ internal sealed class ModelTries(
         var (forms, parts, outline) = forwarded?.Recorded is { Hash: { } recorded }
             ? ([recorded], new(() => []), null)
             : PromptHasher.Of(session).Hash(prompt, options);
-        var hashes = session.ModelKeys.Candidates(forms);
+        var hashes = session.ModelKeys.Candidates(
+            forms,
+            forwarded?.Recorded is { Hash: not null } ? [] : PromptHasher.Of(session).WithOtherLineEnds(prompt, options)
+        );
         ModelKey? found = null;
         ModelKey? older = null;
         try

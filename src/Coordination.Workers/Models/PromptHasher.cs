@@ -40,6 +40,49 @@ internal sealed class PromptHasher
         }
     }
 
+    /// <summary>
+    /// Lists the hashes that the prompt has with each of the <see cref="LineEnds"/>. Data and answers keep theirs when the source's change, so it tries the
+    /// options with the system messages, then the user's messages too, and then everything.
+    /// </summary>
+    public IEnumerable<string> WithOtherLineEnds(IList<ChatMessage> prompt, ChatOptions? options)
+    {
+        const int LastRank = 2;
+        var frame = JsonSerializer.SerializeToElement(PromptHash.Whole([], options));
+        HashedMessage[] messages;
+        lock (gate)
+        {
+            messages = [.. Follow(prompt).Messages];
+        }
+
+        foreach (var end in LineEnds.All)
+        {
+            byte[][] frames = [Rewritten(frame, end)];
+            using var other = new HashedPrompt(messages);
+            for (var rank = 0; rank <= LastRank; rank++)
+            {
+                for (var i = 0; i < messages.Length; i++)
+                {
+                    if (RankOf(messages[i]) == rank && messages[i].Forms[0].AsSpan().IndexOf("\\n"u8) >= 0)
+                    {
+                        other.Set(i, messages[i] with { Forms = [Rewritten(UntrustedJson.Parse(messages[i].Forms[0])!.Value, end)] });
+                    }
+                }
+
+                yield return other.Hashes(frames)[0];
+            }
+        }
+
+        static byte[] Rewritten(JsonElement json, string end) => CanonicalForms.Rewritten(json, text => LineEnds.With(end, text));
+
+        static int RankOf(HashedMessage message) =>
+            message.Json.At("role").AsString() switch
+            {
+                "system" or "developer" => 0,
+                "user" => 1,
+                _ => LastRank,
+            };
+    }
+
     /// <summary>A fallback model shares the digest of the messages alone with the model that failed.</summary>
     public PromptSubject SubjectOf(IChatClient? client, IList<ChatMessage> prompt, ChatOptions? options)
     {

@@ -58,5 +58,5 @@ internal static class PromptSize
     private static long Bytes(string? text) => text is null ? 0 : Encoding.UTF8.GetByteCount(text);
 
     private static long Json(object? value) =>
-        value is string text ? Bytes(text) : JsonSerializer.SerializeToUtf8Bytes(value, AIJsonUtilities.DefaultOptions).Length;
+        value is string text ? Bytes(text) : JsonSerializer.SerializeToUtf8Bytes(value, ChatJson.Sent).Length;
 }

@@ -22,6 +22,12 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
     /// <summary>The calls that have ended without a response in this attempt. Sending the same prompt to the same model continues such a call.</summary>
     private readonly Dictionary<string, ModelAddress> unanswered = new(StringComparer.Ordinal);
 
+    /// <summary>For the hash of a prompt, the one under which it is recorded with other <see cref="LineEnds"/>.</summary>
+    private readonly Dictionary<string, string> respelled = new(StringComparer.Ordinal);
+
+    /// <summary>The keys of the calls that earlier attempts have made, by their prompts' hashes.</summary>
+    private ILookup<string?, string>? earlier;
+
     /// <summary>In an offline replay, a client that names no model stands for the recorded one, and endpoints do not count.</summary>
     public bool IsOffline { get; init; }
 
@@ -83,10 +89,12 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
     public bool HasCall(Func<EffectState, bool> condition) => ledger.Where(condition).Count > 0;
 
     /// <summary>Orders the hashes of a prompt's <see cref="CanonicalForms"/> for lookups. The verbatim one counts only if the journal has it.</summary>
-    public string[] Candidates(string[] hashes) =>
+    /// <param name="hashes">The hashes.</param>
+    /// <param name="withOtherLineEnds">They are computed only if the prompt is new, and a recorded one has not been asked for.</param>
+    public string[] Candidates(string[] hashes, IEnumerable<string> withOtherLineEnds) =>
         hashes is [var canonical, var verbatim] && (ledger.Mentions(verbatim) || ledger.Mentions(keyOf(verbatim, 1)))
             ? [verbatim, canonical]
-            : [hashes[0]];
+            : [AsRecorded(hashes[0], withOtherLineEnds)];
 
     /// <summary>The key for a call that the journal does not have.</summary>
     public ModelKey TakeNew(string hash)
@@ -134,6 +142,32 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
             taken.Remove(key.Value);
             unanswered[key.Value] = to;
         }
+    }
+
+    private string AsRecorded(string hash, IEnumerable<string> others)
+    {
+        lock (gate)
+        {
+            var calls = earlier ??= ledger
+                .LoadedWhere(call => JournalKind.IsModelCall(call.Tool))
+                .ToLookup(string? (call) => call.ArgsHash, call => call.Key, StringComparer.Ordinal);
+            if (respelled.TryGetValue(hash, out var known))
+            {
+                return known;
+            }
+
+            if (calls.Contains(hash) || (reserved.Count == 0 && !calls.Any(keys => keys.Any(IsUnused))) || IsReserved(hash))
+            {
+                return hash;
+            }
+
+            return others.FirstOrDefault(other => calls[other].Any(IsUnused) || IsReserved(other)) is { } found
+                ? respelled[hash] = found
+                : hash;
+        }
+
+        // A call that waited for a budget or a backend is in the history, and has no intent yet.
+        bool IsReserved(string one) => reserved.Contains(keyOf(one, 1));
     }
 
     private bool IsUnused(string key) => !taken.Contains(key) || reserved.Contains(key);
