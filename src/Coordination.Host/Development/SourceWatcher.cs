@@ -16,6 +16,8 @@ internal sealed class SourceWatcher(string folder, string[] patterns) : IDisposa
     private static readonly string[] Extensions = [".py", ".js", ".mjs", ".cjs", ".jsx", ".ts", ".mts", ".cts", ".tsx"];
     private static readonly string[] OmittedFolders = ["node_modules", "__pycache__", "site-packages", "dist", "build"];
 
+    private static readonly StringComparer Names = OperatingSystem.IsLinux() ? StringComparer.Ordinal : StringComparer.OrdinalIgnoreCase;
+
     private CancellationTokenSource? edit;
 
     /// <summary>Returns a token that fires when the files differ from now, and have stopped changing.</summary>
@@ -58,11 +60,12 @@ internal sealed class SourceWatcher(string folder, string[] patterns) : IDisposa
                 new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.None }
             )
             {
-                ShouldIncludePredicate = (ref entry) => !entry.IsDirectory && IsWatched(entry.ToFullPath(), entry.IsHidden),
+                ShouldIncludePredicate = (ref entry) => !entry.IsDirectory && IsWatched(entry.ToFullPath(), IsHidden(ref entry)),
                 ShouldRecursePredicate = (ref entry) =>
-                    !entry.IsHidden
+                    !IsHidden(ref entry)
                     && !entry.Attributes.HasFlag(FileAttributes.ReparsePoint)
-                    && !OmittedFolders.Contains(entry.FileName.ToString()),
+                    && !OmittedFolders.Contains(entry.FileName.ToString(), Names)
+                    && !File.Exists(Path.Combine(entry.ToFullPath(), "pyvenv.cfg")),
             };
             return [.. files.Take(MaxFiles + 1)];
         }
@@ -73,14 +76,17 @@ internal sealed class SourceWatcher(string folder, string[] patterns) : IDisposa
         }
     }
 
+    /// <summary>On Windows, only an attribute makes an entry hidden.</summary>
+    private static bool IsHidden(ref FileSystemEntry entry) => entry.FileName.StartsWith('.') || entry.IsHidden;
+
     private bool IsWatched(string path, bool isHidden) =>
-        (!isHidden && Extensions.Contains(Path.GetExtension(path)) && !IsCompiled(path))
+        (!isHidden && Extensions.Contains(Path.GetExtension(path), Names) && !IsCompiled(path))
         || patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, Path.GetFileName(path)));
 
     /// <summary>A launcher that compiles TypeScript in place would otherwise restart itself for ever.</summary>
     private static bool IsCompiled(string path) =>
-        path.EndsWith(".d.ts", StringComparison.Ordinal)
-        || (path.EndsWith("js", StringComparison.Ordinal) && File.Exists($"{path[..^2]}ts"));
+        path.EndsWith(".d.ts", StringComparison.OrdinalIgnoreCase)
+        || (path.EndsWith("js", StringComparison.OrdinalIgnoreCase) && File.Exists($"{path[..^2]}ts"));
 
     private sealed record SourceFile(string Path, long Length, DateTimeOffset WrittenAt);
 }
