@@ -10,7 +10,7 @@ internal sealed record RecordingFolder(string Format, IReadOnlyList<Guid> Runs, 
 {
     public const string FormatName = "coordination-runs.v1";
 
-    public static readonly JsonSerializerOptions Indented = new(RecordingFile.Json) { WriteIndented = true };
+    public static readonly JsonSerializerOptions Indented = new(RecordingFile.Json) { WriteIndented = true, NewLine = "\n" };
 
     /// <summary>The ballots whose voting has not ended. Exports of release 0.4 have none.</summary>
     public IReadOnlyList<BallotRecording> Ballots { get; init; } = [];

@@ -9,7 +9,12 @@ namespace Coordination.Host.Agents;
 /// <summary><c>contracts</c>: the schemas of agents' contracts, their changes, and their deprecation.</summary>
 internal static class ContractsCommand
 {
-    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true, Encoder = AgentJson.Options.Encoder };
+    private static readonly JsonSerializerOptions Indented = new()
+    {
+        WriteIndented = true,
+        NewLine = "\n",
+        Encoder = AgentJson.Options.Encoder,
+    };
 
     private delegate Task<ContractView> Change(
         Invocation invocation,

@@ -14,7 +14,7 @@ internal static class InputFile
             throw new CommandFailure(ExitCode.Usage, "The file name is empty.");
         try
         {
-            using var opened = file == "-" ? null : new StreamReader(file, TextFile.StrictUtf8);
+            using var opened = file == "-" ? null : TextFile.Open(file, TextFile.StrictUtf8);
             return await TextFile.ReadAsync(opened ?? terminal.In, NameOf(file), megabytes, cancellationToken);
         }
         catch (FileTooLargeException large)

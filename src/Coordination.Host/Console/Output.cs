@@ -51,7 +51,7 @@ internal sealed class Output
     public void Show<T>(T value, Action<T> human)
     {
         if (Json)
-            terminal.Out.WriteLine(JsonSerializer.Serialize(value, JsonOptions));
+            terminal.WriteJson(JsonSerializer.Serialize(value, JsonOptions));
         else
             human(value);
     }
@@ -69,7 +69,7 @@ internal sealed class Output
             terminal.Out.WriteLine(Harmless.Of(text));
     }
 
-    public void JsonLine(string json) => terminal.Out.WriteLine(json);
+    public void JsonLine(string json) => terminal.WriteJson(json);
 
     /// <summary>A line about what is going on, on standard error, so that standard output keeps the result alone.</summary>
     public void Note(string text) => Notes(Harmless.OneLine(text));
@@ -91,7 +91,7 @@ internal sealed class Output
                     details = failure.Details,
                 },
             };
-            terminal.Out.WriteLine(JsonSerializer.Serialize(error, IsJsonLines ? OneLine : JsonOptions));
+            terminal.WriteJson(JsonSerializer.Serialize(error, IsJsonLines ? OneLine : JsonOptions));
         }
     }
 

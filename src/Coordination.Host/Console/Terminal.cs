@@ -1,4 +1,6 @@
 using System.Collections;
+using System.Globalization;
+using System.Text;
 
 namespace Coordination.Host.CommandLine;
 
@@ -20,6 +22,22 @@ internal sealed record Terminal(TextReader In, TextWriter Out, TextWriter Error)
     /// <summary>The command that starts this program again; null if it runs inside another one.</summary>
     public IReadOnlyList<string>? OwnCommand { get; init; }
 
+    /// <summary>Whether JSON has only ASCII. PowerShell on Windows decodes a program's output by a code page, even for <c>&gt;</c> in older versions.</summary>
+    public bool EscapesJson { get; init; }
+
+    /// <summary>Returns the spelling of a JSON text that reaches the reader unchanged.</summary>
+    public string Spell(string json)
+    {
+        if (!EscapesJson || Ascii.IsValid(json))
+            return json;
+        var escaped = new StringBuilder(json.Length);
+        foreach (var c in json)
+            _ = char.IsAscii(c) ? escaped.Append(c) : escaped.Append(CultureInfo.InvariantCulture, $"\\u{(int)c:X4}");
+        return escaped.ToString();
+    }
+
+    public void WriteJson(string json) => Out.WriteLine(Spell(json));
+
     /// <summary>Asks the person a question whose default answer is no.</summary>
     public bool Confirms(string question)
     {
@@ -27,11 +45,14 @@ internal sealed record Terminal(TextReader In, TextWriter Out, TextWriter Error)
         return In.ReadLine()?.Trim() is "y" or "Y" or "yes";
     }
 
-    public static Terminal OfThisProcess() =>
-        new(Console.IsInputRedirected ? Piped() : Console.In, Console.Out, Console.Error)
+    public static Terminal OfThisProcess()
+    {
+        StandardStreams.UseUnicode();
+        return new(Console.IsInputRedirected ? Piped() : Console.In, Console.Out, Console.Error)
         {
             IsInteractive = !Console.IsOutputRedirected && !Console.IsInputRedirected,
             IsErrorInteractive = !Console.IsErrorRedirected,
+            EscapesJson = OperatingSystem.IsWindows() && Console.IsOutputRedirected,
             Environment = Named(
                 System
                     .Environment.GetEnvironmentVariables()
@@ -44,6 +65,7 @@ internal sealed record Terminal(TextReader In, TextWriter Out, TextWriter Error)
                     ? [System.Environment.ProcessPath!, System.Environment.GetCommandLineArgs()[0]]
                     : [System.Environment.ProcessPath!],
         };
+    }
 
     /// <summary>
     /// Names count without their case, as in settings. Of several that differ in nothing else (<c>http_proxy</c> beside <c>HTTP_PROXY</c>) the last in the order

@@ -38,11 +38,13 @@ internal static class ExportDoubtsCommand
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
                 var runId = await IdKind.Run.FindOrNullAsync(admin, given.GetValue(run), cancellationToken);
                 var export = await admin.Doubts.ExportAsync(AdminClient.User, runId, given.GetValue(find), cancellationToken);
-                var text = file?.EndsWith(".json", StringComparison.OrdinalIgnoreCase) ?? output.Json ? export.ToJson() : export.ToCsv();
+                var isJson = file?.EndsWith(".json", StringComparison.OrdinalIgnoreCase) ?? output.Json;
+                var text = isJson ? export.ToJson() : export.ToCsv();
                 if (!export.IsComplete)
                     output.Note($"The export has only the oldest {export.Effects.Count} effects. Reconcile them, and export the rest.");
                 if (file is null)
                 {
+                    text = isJson ? terminal.Spell(text) : text;
                     await terminal.Out.WriteAsync((terminal.IsInteractive ? ForTerminal(text) : text).AsMemory(), cancellationToken);
                     return ExitCode.Ok;
                 }

@@ -19,7 +19,7 @@ internal static class ErasuresCommand
             async (invocation, cancellationToken) =>
             {
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
-                await terminal.Out.WriteLineAsync((await admin.Erasures.ExportAsync(cancellationToken)).ToJson(), CancellationToken.None);
+                terminal.WriteJson((await admin.Erasures.ExportAsync(cancellationToken)).ToJson());
             }
         );
 

@@ -11,7 +11,7 @@ internal static class HostLogging
         var time = TimeProvider.System;
         Func<LogEvent, string> line =
             (format ?? (terminal.IsErrorInteractive ? "line" : "json")) == "json"
-                ? LogLine.Json
+                ? entry => terminal.Spell(LogLine.Json(entry))
                 : entry => LogLine.Text(entry, time.LocalTimeZone, details: verbose);
         logging.ClearProviders();
         logging.AddProvider(new WriterLog(terminal.Error, time, line));

@@ -46,7 +46,7 @@ internal static class LogLine
             if (entry.TraceId is not null)
                 json.WriteString("traceId", entry.TraceId);
             if (entry.Exception is not null)
-                json.WriteString("exception", entry.Exception.ToString());
+                json.WriteString("exception", entry.Exception.ToString().Replace(Environment.NewLine, "\n", StringComparison.Ordinal));
             json.WriteStartObject("values");
             foreach (var (name, value) in entry.Values.DistinctBy(pair => pair.Key))
                 json.WriteString(name, Convert.ToString(value, CultureInfo.InvariantCulture));

@@ -43,10 +43,7 @@ internal static class RestoreCommand
                 if (start > now)
                     throw new CommandFailure(ExitCode.Usage, "--since is in the future. Give a time before the backup.");
                 await using var admin = await AdminClient.OpenAsync(invocation, cancellationToken);
-                await terminal.Out.WriteLineAsync(
-                    (await admin.Restore.SaveAsync(start?.ToUniversalTime(), cancellationToken)).ToJson(),
-                    CancellationToken.None
-                );
+                terminal.WriteJson((await admin.Restore.SaveAsync(start?.ToUniversalTime(), cancellationToken)).ToJson());
             }
         );
     }

@@ -71,10 +71,7 @@ internal static class ExportCommand
                 var file = invocation.Arguments.GetValue(to) ?? $"replay-{run.RunId}.json";
                 if (file == "-")
                 {
-                    await terminal.Out.WriteLineAsync(
-                        JsonSerializer.Serialize(RecordingFile.Of(run), RecordingFolder.Indented),
-                        CancellationToken.None
-                    );
+                    terminal.WriteJson(JsonSerializer.Serialize(RecordingFile.Of(run), RecordingFolder.Indented));
                     return ExitCode.Ok;
                 }
                 await WriteAsync(file, RecordingFile.Of(run), cancellationToken);

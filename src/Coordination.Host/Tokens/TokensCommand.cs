@@ -11,6 +11,7 @@ namespace Coordination.Host.Tokens;
 internal static class TokensCommand
 {
     private const int MaxTries = 1_200;
+    private const int MaxReplacements = 40;
     private static readonly TimeSpan LockInterval = TimeSpan.FromMilliseconds(50);
 
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
@@ -83,11 +84,29 @@ internal static class TokensCommand
             );
             if (File.Exists(file) && !OperatingSystem.IsWindows())
                 File.SetUnixFileMode(next, File.GetUnixFileMode(file));
-            File.Move(next, file, overwrite: true);
+            await ReplaceAsync(file, next, cancellationToken);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             throw new CommandFailure(ExitCode.Usage, $"{path} cannot be written: {error.Message}");
+        }
+    }
+
+    /// <summary>Windows does not replace a file while a host reads it.</summary>
+    private static async Task ReplaceAsync(string file, string next, CancellationToken cancellationToken)
+    {
+        for (var tries = 0; ; tries++)
+        {
+            try
+            {
+                File.Move(next, file, overwrite: true);
+                return;
+            }
+            catch (Exception error)
+                when (error is IOException or UnauthorizedAccessException && OperatingSystem.IsWindows() && tries < MaxReplacements)
+            {
+                await Task.Delay(LockInterval, TimeProvider.System, cancellationToken);
+            }
         }
     }
 

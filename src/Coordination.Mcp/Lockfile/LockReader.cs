@@ -35,7 +35,7 @@ internal static class LockReader
 
     private static byte[] Utf8Of(string path)
     {
-        using var reader = new StreamReader(path, Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
+        using var reader = TextFile.Open(path, Encoding.UTF8);
         if (!reader.BaseStream.CanSeek)
         {
             throw new InvalidDataException($"a lock file must be a regular file of at most {FileLimits.McpLock} MB.");

@@ -16,6 +16,7 @@ internal static class LineDiff
     private static readonly JsonSerializerOptions Laid = new()
     {
         WriteIndented = true,
+        NewLine = "\n",
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 

@@ -27,9 +27,18 @@ internal sealed class TextFile
     /// <summary>A byte order mark overrides the encoding, which is UTF-8 by default.</summary>
     public static string Read(string path, int megabytes, Encoding? encoding = null)
     {
-        using var reader = new StreamReader(path, encoding ?? Encoding.UTF8);
+        using var reader = Open(path, encoding ?? Encoding.UTF8);
         return Read(reader, path, megabytes);
     }
+
+    /// <summary>Shares the file, because Windows would otherwise refuse one that a spreadsheet or an editor has open.</summary>
+    public static StreamReader Open(string path, Encoding encoding) =>
+        new(
+            path,
+            encoding,
+            detectEncodingFromByteOrderMarks: true,
+            new FileStreamOptions { Share = FileShare.ReadWrite | FileShare.Delete }
+        );
 
     public static string Read(TextReader reader, string name, int megabytes)
     {
