@@ -66,11 +66,13 @@ in Chromium. Of several shards, the last does that.
                     sdks        2,000 random programs in each SDK, killed and frozen gateways and programs, and the gateway's benchmark
                     packages    two builds of one commit, compared
                     kubernetes  the Helm chart on a cluster: upgrades, deleted pods, a broken release and scaling, under load
+                    windows     the Windows archive: the crash demo, the SDKs' tutorials, Ctrl+C, crashes, encodings and steps from Linux
                     native      all broker and database tests on native servers
                     newest      the tests that depend on a server's version, on PostgreSQL 18 and RabbitMQ 4.2
                   "wide" takes a SUBJECT, such as Gateway or Monitor.Browser: it then runs only that test project's part,
                   and records nothing. An unknown subject lists the others.
                   "kubernetes" needs Docker, KUBECONFIG and COORDINATION_KUBERNETES_LOAD: see CONTRIBUTING.md.
+                  "windows" needs COORDINATION_WINDOWS_LAUNCHER, a command that starts a Windows program: see CONTRIBUTING.md.
                   "newest" installs its servers into artifacts/newest-servers with micromamba, from conda-forge. If
                   COORDINATION_TEST_RABBITMQ and COORDINATION_TEST_POSTGRES name running servers, it uses those instead,
                   omits the tests that start a server, and records nothing. See CONTRIBUTING.md.
@@ -321,7 +323,7 @@ check_format() {
     step tools dotnet tool restore
     step format dotnet csharpier check .
     step scripts shellcheck pack.sh release.sh bench/run.sh bench/embedded.sh tests/apt-install.sh tests/Coordination.Stored.Maker/make.sh \
-        site/build.sh .github/scripts/*.sh tests/Coordination.Testing.Tests/Workflows/*.sh
+        site/build.sh .github/scripts/*.sh tests/Coordination.Testing.Tests/{Workflows,Systems}/*.sh
     check_python
     check_typescript
     if is_last_shard; then check_site; fi
@@ -341,7 +343,7 @@ check_python() (
     step template-types env MYPYPATH=src "$python" -m mypy --python-executable "$python_langgraph" "$templates"/python-langgraph/*.py
     local more=(../../samples/Trip ../../tests/Coordination.Gateway.Tests/programs/python/parity ../../bench/Coordination.Bench/Peers/others/agents.py
         ../../tests/Coordination.Gateway.Tests/programs/python/{researcher,stateful}.py ../../tests/Coordination.Packages.Tests/Kubernetes/programs
-        ../../tests/Coordination.Gateway.Tests/programs/python/builds
+        ../../tests/Coordination.Gateway.Tests/programs/python/builds ../../tests/Coordination.Testing.Tests/Systems/programs
         ../../tests/Coordination.Telemetry.Tests/Incidents ../../bench/Coordination.Bench/Workloads/programs)
     step trip-format "$python" -m ruff format --check --no-cache --config pyproject.toml "${more[@]}"
     step trip-lint "$python" -m ruff check --no-cache --config pyproject.toml --extend-ignore D1 "${more[@]}"
@@ -354,7 +356,7 @@ check_python() (
 )
 check_typescript() (
     local programs=$PWD/tests/Coordination.Gateway.Tests/programs/typescript peers=$PWD/bench/Coordination.Bench/Peers/others
-    local workloads=$PWD/bench/Coordination.Bench/Workloads/programs
+    local workloads=$PWD/bench/Coordination.Bench/Workloads/programs systems=$PWD/tests/Coordination.Testing.Tests/Systems/programs
     install_sdk_node COORDINATION_NODE node 26
     install_sdk_node COORDINATION_NODE_PREVIOUS node-previous 22
     PATH=$(dirname "$sdk_node"):$PATH
@@ -366,8 +368,8 @@ check_typescript() (
     step programs-types node_modules/.bin/tsc --project "$programs"
     step bench-typescript-types node_modules/.bin/tsc --project "$workloads"
     step programs-lint node_modules/.bin/oxlint --deny-warnings --config .oxlintrc.json "$programs" "$templates"/typescript* \
-        "$peers/agents.mjs" "$workloads"
-    step programs-format node_modules/.bin/prettier --check --config .prettierrc.json "$programs" "$templates"/typescript* "$workloads"
+        "$peers/agents.mjs" "$workloads" "$systems"
+    step programs-format node_modules/.bin/prettier --check --config .prettierrc.json "$programs" "$templates"/typescript* "$workloads" "$systems"
     step released-typescript-types node_modules/.bin/tsc --project ../../tests/Coordination.Compatibility.Tests/Programs
     cd ../../samples/Refunds
     step refunds-packages npm ci --no-audit --no-fund

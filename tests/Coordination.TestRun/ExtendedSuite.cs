@@ -17,6 +17,9 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
     /// <summary>Repeats the tests that depend on a server's version, and the smoke tests, on the newest tested versions.</summary>
     public const string Newest = "newest";
 
+    /// <summary>Runs under Wine. The workflow runs its tests on Windows and macOS instead.</summary>
+    public const string Windows = "windows";
+
     private const string Faults = "Faults";
     private const string EndToEnd = "EndToEnd";
 
@@ -133,6 +136,11 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
             "kubernetes",
             "the Helm chart on a cluster: upgrades, deleted pods, a broken release and scaling, under load",
             [Marked("Packages", "long=kubernetes").With("COORDINATION_KUBERNETES", "1") with { NeedsServers = false }]
+        ),
+        new(
+            Windows,
+            "the Windows archive: the crash demo, the SDKs' tutorials, Ctrl+C, crashes, encodings and steps from Linux",
+            [Marked("Testing", "long=windows") with { NeedsServers = false }]
         ),
         new(Native, "all broker and database tests on native servers", []),
         new(Newest, "the tests that depend on a server's version, on PostgreSQL 18 and RabbitMQ 4.2", []),

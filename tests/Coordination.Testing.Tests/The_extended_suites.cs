@@ -22,7 +22,8 @@ public sealed class The_extended_suites : IDisposable
     [Fact]
     public void Are_all_scheduled_and_in_the_help()
     {
-        var scheduled = string.Concat(ExtendedSuite.All.Select(suite => $"          - {suite.Name}\n"));
+        var onLinux = ExtendedSuite.All.Where(suite => suite.Name != ExtendedSuite.Windows);
+        var scheduled = string.Concat(onLinux.Select(suite => $"          - {suite.Name}\n"));
         var described = string.Concat(ExtendedSuite.All.Select(suite => $"{"", 20}{suite.Name, -12}{suite.Description}\n"));
 
         Read(ManualBlock.Root, ".github/workflows/extended.yml").ShouldContain($"suite:\n{scheduled}    steps:");

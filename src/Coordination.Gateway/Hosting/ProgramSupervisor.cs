@@ -220,5 +220,5 @@ internal sealed class ProgramSupervisor(GatewayOptions options, GatewaySettings 
         stop.ThrowIfCancellationRequested();
     }
 
-    private void OnLost() => crash.TrySetResult(worker!.CrashAsync(ownsProcesses: options.Guard is not null && options.Command.Count > 0));
+    private void OnLost() => crash.TrySetResult(worker!.CrashAsync());
 }

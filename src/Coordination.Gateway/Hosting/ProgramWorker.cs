@@ -51,8 +51,7 @@ internal sealed class ProgramWorker(
     }
 
     /// <summary>Fences the attempts before it returns its task, and then kills what is left of the program.</summary>
-    /// <param name="ownsProcesses">Whether that kill is certain, so that other attempts need not wait for the leases.</param>
-    public async Task CrashAsync(bool ownsProcesses)
+    public async Task CrashAsync()
     {
         EndIntake(NotRunning);
         silence.NoteLoss();
@@ -62,10 +61,18 @@ internal sealed class ProgramWorker(
         attempts.ForEach(attempt => attempt.Crash());
         var closing = Program.DisposeAsync().AsTask();
         await Task.WhenAll(failing.Select(attempt => FailAsync(attempt, closing)).Append(closing));
+        if (!Program.IsGone && attempts.Count > 0)
+        {
+            logger.LogWarning(
+                "A process of the program may still run, so the interrupted steps resume only when their leases have expired"
+            );
+            return;
+        }
+
         try
         {
             // The lease of a step that has crashed repeatedly is its backoff, in which the other steps finish.
-            var others = attempts.Where(attempt => ownsProcesses && !attempt.Claim.Alone);
+            var others = attempts.Where(attempt => !attempt.Claim.Alone);
             await Task.WhenAll(others.Select(attempt => claims.ExpireAsync(attempt.Claim, CancellationToken.None)));
         }
         catch (Exception error)

@@ -2,10 +2,14 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.IO.Pipes;
+using Coordination.Mcp;
 
 namespace Coordination.Gateway;
 
-/// <summary>A started command with its descendants. Disposal kills them all. Without a <see cref="ProcessGuard"/>, it misses the orphans.</summary>
+/// <summary>
+/// A started command with its descendants. Disposal kills them all. On Windows they are in a job object. Elsewhere, disposal misses the orphans unless
+/// there is a <see cref="ProcessGuard"/>.
+/// </summary>
 internal sealed class ProcessTree : IAsyncDisposable
 {
     private readonly TaskCompletionSource<int> exited = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -13,17 +17,19 @@ internal sealed class ProcessTree : IAsyncDisposable
     private readonly Process root = new();
     private readonly AnonymousPipeServerStream? lifeline;
     private readonly Task watching;
+    private readonly WindowsJob? job;
 
     /// <param name="start">The command.</param>
-    /// <param name="guard">The command that starts a guard; null for none.</param>
+    /// <param name="guard">The command that starts a guard; null for none. Windows needs none.</param>
     /// <param name="output">Takes each line of the standard output and error; null lets the command inherit both.</param>
     /// <exception cref="Win32Exception">The command cannot be executed.</exception>
     public ProcessTree(ProcessStartInfo start, IReadOnlyList<string>? guard, Action<string>? output)
     {
         root.StartInfo = start;
-        if (guard is null)
+        start.RedirectStandardOutput = start.RedirectStandardError = output is not null;
+        if (OperatingSystem.IsWindows() || guard is null)
         {
-            Start(output);
+            job = Start(output);
             watching = Detached.Run(WatchCommandAsync);
             return;
         }
@@ -59,8 +65,18 @@ internal sealed class ProcessTree : IAsyncDisposable
     /// <summary>Completes when no process of the tree is known to be left.</summary>
     public Task Emptied => watching;
 
+    /// <summary>Whether disposal has made certain that no process of the tree is left.</summary>
+    public bool IsGone { get; private set; }
+
     public async ValueTask DisposeAsync()
     {
+        if (OperatingSystem.IsWindows())
+        {
+            await job!.DisposeAsync();
+            IsGone = true;
+            return;
+        }
+
         if (lifeline is null)
         {
             root.Kill(entireProcessTree: true);
@@ -72,10 +88,14 @@ internal sealed class ProcessTree : IAsyncDisposable
         root.Dispose();
     }
 
-    private void Start(Action<string>? output)
+    private WindowsJob? Start(Action<string>? output)
     {
-        root.StartInfo.RedirectStandardOutput = root.StartInfo.RedirectStandardError = output is not null;
-        root.Start();
+        var started = OperatingSystem.IsWindows() ? new WindowsJob(root) : null;
+        if (started is null)
+        {
+            root.Start();
+        }
+
         if (output is not null)
         {
             root.OutputDataReceived += Forward;
@@ -83,6 +103,8 @@ internal sealed class ProcessTree : IAsyncDisposable
             root.BeginOutputReadLine();
             root.BeginErrorReadLine();
         }
+
+        return started;
 
         void Forward(object sender, DataReceivedEventArgs line)
         {
@@ -97,6 +119,10 @@ internal sealed class ProcessTree : IAsyncDisposable
     {
         await root.WaitForExitAsync();
         exited.TrySetResult(root.ExitCode);
+        if (OperatingSystem.IsWindows())
+        {
+            await job!.WaitUntilEmptyAsync();
+        }
     }
 
     private async Task WatchGuardAsync(Stream reports)
@@ -106,6 +132,7 @@ internal sealed class ProcessTree : IAsyncDisposable
         {
             _ =
                 line == ProcessGuard.Terminated ? terminated.TrySetResult()
+                : line == ProcessGuard.Emptied ? IsGone = true
                 : int.TryParse(line, CultureInfo.InvariantCulture, out var code) ? exited.TrySetResult(code)
                 : exited.TrySetException(new Win32Exception(line));
         }
@@ -114,7 +141,7 @@ internal sealed class ProcessTree : IAsyncDisposable
         if (root.ExitCode != 0)
         {
             // The guard has been killed before its descendants.
-            Linux.KillGroup(root.Id);
+            Unix.KillGroup(root.Id);
         }
 
         exited.TrySetResult(root.ExitCode);

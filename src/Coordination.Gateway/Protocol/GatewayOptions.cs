@@ -11,7 +11,7 @@ internal sealed record GatewayOptions
     /// <summary>The program and its arguments. If empty, the gateway waits for a program that has the <see cref="Token"/>.</summary>
     public IReadOnlyList<string> Command { get; init; } = [];
 
-    /// <summary>The command that starts a <see cref="ProcessGuard"/>; null starts the program directly.</summary>
+    /// <summary>The command that starts a <see cref="ProcessGuard"/>; null starts the program directly, as on Windows.</summary>
     public IReadOnlyList<string>? Guard { get; init; }
 
     /// <summary>A port on loopback; 0 takes a free one.</summary>

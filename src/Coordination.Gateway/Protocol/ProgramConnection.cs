@@ -37,6 +37,9 @@ internal sealed class ProgramConnection : IAsyncDisposable
 
     public JsonElement Hello { get; }
 
+    /// <summary>Whether the program has been disposed, and none of its processes can still act. The processes of a sidecar's program are unknown.</summary>
+    public bool IsGone => process is { IsGone: true };
+
     /// <inheritdoc cref="GatewayOptions.McpFile"/>
     public string? McpFile { get; private init; }
 

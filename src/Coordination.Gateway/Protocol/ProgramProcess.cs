@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Net;
+using Coordination.Mcp;
 
 namespace Coordination.Gateway;
 
@@ -21,7 +22,7 @@ internal static class ProgramProcess
     /// <exception cref="GatewayException">The command cannot be executed.</exception>
     public static ProcessTree Start(GatewayOptions options, IPEndPoint address, string token)
     {
-        var start = new ProcessStartInfo(options.Command[0], options.Command.Skip(1))
+        var start = new ProcessStartInfo(FileOf(options), options.Command.Skip(1))
         {
             WorkingDirectory = options.WorkingDirectory,
             UseShellExecute = false,
@@ -40,6 +41,7 @@ internal static class ProgramProcess
         start.Environment[GatewayOptions.TokenVariable] = token;
         try
         {
+            Launcher.WrapBatchFile(start);
             return new ProcessTree(start, options.Guard, options.Output);
         }
         catch (Exception error) when (error is Win32Exception or InvalidOperationException)
@@ -62,6 +64,15 @@ internal static class ProgramProcess
             .WaitAsync(timeout)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await process.DisposeAsync();
+    }
+
+    /// <summary>By itself, Windows finds only files that end in <c>.exe</c>. Like <c>cmd</c>, this looks in the current folder first.</summary>
+    private static string FileOf(GatewayOptions options)
+    {
+        var (program, folder) = (options.Command[0], Path.GetFullPath(options.WorkingDirectory ?? "."));
+        return OperatingSystem.IsWindows()
+            ? Launcher.Find(Path.Combine(".", program), folder) ?? Launcher.Find(program, folder) ?? program
+            : program;
     }
 
     private static GatewayException NotStarted(GatewayOptions options, Exception error) =>

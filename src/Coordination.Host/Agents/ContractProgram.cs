@@ -26,7 +26,7 @@ internal static class ContractProgram
         var options = new GatewayOptions
         {
             Command = command,
-            Guard = OperatingSystem.IsLinux() ? invocation.Terminal.OwnCommand : null,
+            Guard = invocation.Terminal.OwnCommand,
             ConnectTimeout = StartTime,
             Output = line =>
             {

@@ -38,10 +38,7 @@ internal sealed class ProgramArgument : Argument<string[]>
         {
             null or [] => throw new CommandFailure(ExitCode.Usage, advice),
             [['-', ..] unknown, ..] => throw new CommandFailure(ExitCode.Usage, $"Unrecognized option '{unknown}'. {advice}"),
-            var command => WithMcp(
-                invocation,
-                new GatewayOptions { Command = command, Guard = OperatingSystem.IsLinux() ? invocation.Terminal.OwnCommand : null }
-            ),
+            var command => WithMcp(invocation, new GatewayOptions { Command = command, Guard = invocation.Terminal.OwnCommand }),
         };
     }
 }

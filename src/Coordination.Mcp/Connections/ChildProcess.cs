@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Globalization;
 
 namespace Coordination.Mcp;
 
@@ -27,7 +28,10 @@ internal sealed class ChildProcess : IAsyncDisposable
             "USERPROFILE",
             "APPDATA",
             "LOCALAPPDATA",
+            "PROGRAMDATA",
             "PROGRAMFILES",
+            "PROGRAMFILES(X86)",
+            "WINDIR",
             "HOMEDRIVE",
             "HOMEPATH",
             "PROCESSOR_ARCHITECTURE",
@@ -37,13 +41,23 @@ internal sealed class ChildProcess : IAsyncDisposable
 
     private readonly Process process;
     private readonly Process? watchdog;
-    private readonly bool hasOwnGroup;
+    private readonly WindowsJob? job;
 
-    private ChildProcess(Process process, bool hasOwnGroup)
+    /// <summary>In a job or a session of its own, the server and its children can be killed together, and Ctrl+C does not interrupt its calls.</summary>
+    private ChildProcess(ProcessStartInfo start)
     {
-        (this.process, this.hasOwnGroup) = (process, hasOwnGroup);
+        process = new Process { StartInfo = start };
+        if (OperatingSystem.IsWindows())
+        {
+            job = new WindowsJob(process);
+        }
+        else
+        {
+            process.Start();
+            watchdog = StartWatchdog(Group);
+        }
+
         (Input, Output, Error) = (process.StandardInput.BaseStream, process.StandardOutput.BaseStream, process.StandardError.BaseStream);
-        watchdog = StartWatchdog(hasOwnGroup ? -process.Id : process.Id);
     }
 
     public Stream Input { get; }
@@ -52,14 +66,16 @@ internal sealed class ChildProcess : IAsyncDisposable
 
     public Stream Error { get; }
 
+    /// <summary>The server's process group, as <c>kill</c> names it.</summary>
+    private string Group => (-process.Id).ToString(CultureInfo.InvariantCulture);
+
     /// <exception cref="ServerFault">The program cannot be started.</exception>
     public static ChildProcess Start(ServerSettings settings)
     {
         var (named, command) = (Text.Bounded(settings.Address.Command[0], 100), settings.Address.Command.Select(settings.Expand).ToList());
-        command[0] = Find(command[0], settings.Folder) ?? throw new ServerFault($"cannot be started: the program '{named}' was not found");
-        // In a session of its own, the server and its children can be killed together, and Ctrl+C does not interrupt its calls.
-        var setsid = OperatingSystem.IsLinux() ? Find("setsid", settings.Folder) : null;
-        var start = StartInfo(setsid is null ? command : [setsid, .. command]);
+        command[0] =
+            Launcher.Find(command[0], settings.Folder) ?? throw new ServerFault($"cannot be started: the program '{named}' was not found");
+        var start = StartInfo(command);
         (start.WorkingDirectory, start.RedirectStandardError) = (settings.Folder, true);
         foreach (var name in settings.Address.Env)
         {
@@ -71,7 +87,12 @@ internal sealed class ChildProcess : IAsyncDisposable
 
         try
         {
-            return new ChildProcess(Process.Start(start)!, hasOwnGroup: setsid is not null);
+            Launcher.WrapBatchFile(start);
+            return new ChildProcess(start);
+        }
+        catch (Win32Exception error) when (error.NativeErrorCode == 0)
+        {
+            throw new ServerFault($"cannot be started: the program '{named}' was refused. {error.Message}");
         }
         catch (Win32Exception error)
         {
@@ -92,9 +113,13 @@ internal sealed class ChildProcess : IAsyncDisposable
         await IgnoringErrorsAsync(() => process.WaitForExitAsync().WaitAsync(Grace));
         await IgnoringErrorsAsync(TerminateAsync);
         await IgnoringErrorsAsync(() => Task.Run(() => process.Kill(entireProcessTree: true)));
-        if (watchdog is not null)
+        if (OperatingSystem.IsWindows())
         {
-            await IgnoringErrorsAsync(() => hasOwnGroup ? watchdog.StandardInput.WriteLineAsync() : Task.Run(watchdog.Kill));
+            await job!.DisposeAsync();
+        }
+        else if (watchdog is not null)
+        {
+            await IgnoringErrorsAsync(watchdog.StandardInput.WriteLineAsync);
             await IgnoringErrorsAsync(() => watchdog.WaitForExitAsync().WaitAsync(Grace));
             await IgnoringErrorsAsync(async () => await watchdog.StandardInput.DisposeAsync());
             watchdog.StandardOutput.Dispose();
@@ -106,39 +131,21 @@ internal sealed class ChildProcess : IAsyncDisposable
         process.Dispose();
     }
 
-    /// <summary>.NET can send only SIGKILL, so the shell sends the signal.</summary>
+    /// <summary>.NET cannot signal a process group, so the shell does.</summary>
     private async Task TerminateAsync()
     {
         if (watchdog is not null && !process.HasExited)
         {
-            using var kill = Process.Start(
-                StartInfo([
-                    Shell,
-                    "-c",
-                    "kill -s TERM -- \"$1\" 2>/dev/null",
-                    "mcp-stop",
-                    FormattableString.Invariant($"{(hasOwnGroup ? -process.Id : process.Id)}"),
-                ])
-            );
+            using var kill = Process.Start(StartInfo([Shell, "-c", "kill -s TERM -- \"$1\" 2>/dev/null", "mcp-stop", Group]));
             await process.WaitForExitAsync().WaitAsync(Grace);
         }
     }
 
-    private static Process? StartWatchdog(int target)
+    private static Process? StartWatchdog(string group)
     {
         try
         {
-            return OperatingSystem.IsWindows()
-                ? null
-                : Process.Start(
-                    StartInfo([
-                        Shell,
-                        "-c",
-                        WatchdogScript,
-                        "mcp-watchdog",
-                        target.ToString(System.Globalization.CultureInfo.InvariantCulture),
-                    ])
-                );
+            return Process.Start(StartInfo([Shell, "-c", WatchdogScript, "mcp-watchdog", group]));
         }
         catch (Win32Exception)
         {
@@ -155,6 +162,7 @@ internal sealed class ChildProcess : IAsyncDisposable
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             CreateNoWindow = true,
+            StartDetached = !OperatingSystem.IsWindows(),
         };
         start.Environment.Clear();
         foreach (var name in Inherited)
@@ -166,19 +174,6 @@ internal sealed class ChildProcess : IAsyncDisposable
         }
 
         return start;
-    }
-
-    /// <summary>Finds a program as a shell does: a path is relative to the folder, and a bare name is searched in PATH.</summary>
-    private static string? Find(string program, string folder)
-    {
-        string[] extensions = OperatingSystem.IsWindows() ? [".exe", ".cmd", ".bat", ""] : [""];
-        var folders =
-            Path.GetFileName(program) != program
-                ? [folder]
-                : (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
-        return folders
-            .SelectMany(one => extensions.Select(extension => Path.Combine(folder, one, program + extension)))
-            .FirstOrDefault(File.Exists);
     }
 
     private static async Task IgnoringErrorsAsync(Func<Task> step)

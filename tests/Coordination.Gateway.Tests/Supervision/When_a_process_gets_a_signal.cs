@@ -39,6 +39,42 @@ public sealed class When_a_process_gets_a_signal : IDisposable
         (await gateway.ExitCodeAsync()).ShouldBe(target is "program" or "launcher" ? 1 : 128 + 9);
     }
 
+    [Fact]
+    public async Task Without_a_subreaper_as_on_macOS_Ctrl_C_completes_the_effect()
+    {
+        workspace.Launcher = Sdk.Python("no_subreaper.py");
+
+        await A_graceful_stop_completes_the_effect("direct", "INT", "group");
+    }
+
+    [Fact]
+    public async Task Without_a_subreaper_as_on_macOS_a_killed_gateway_leaves_no_process_behind()
+    {
+        workspace.Launcher = Sdk.Python("no_subreaper.py");
+
+        await A_crash_leaves_no_process_behind("npm", "KILL", "gateway");
+    }
+
+    [Fact]
+    public async Task Without_a_subreaper_as_on_macOS_the_step_of_a_killed_program_does_not_wait_for_its_lease()
+    {
+        workspace.Launcher = Sdk.Python("no_subreaper.py");
+        workspace.Variables["Coordination__Worker__LeaseTtl"] = "00:10:00";
+        var (_, run) = await SignalAsync("direct", "KILL", "program");
+
+        (await workspace.SettledAsync(run)).NeedsPerson.ShouldBeTrue();
+
+        workspace.Processes.Select(id => File.ReadAllText($"/proc/{id}/comm")).ShouldNotContain("sleep\n");
+    }
+
+    [Fact]
+    public async Task The_step_of_a_killed_guard_waits_for_its_lease_because_a_detached_process_may_still_act()
+    {
+        var (gateway, _) = await SignalAsync("direct", "KILL", "launcher");
+
+        (await gateway.LineAsync("A process of the program may still run")).ShouldContain("when their leases have expired");
+    }
+
     [Fact, Trait("long", "sdks")]
     public async Task A_grace_period_of_minutes_is_honoured()
     {

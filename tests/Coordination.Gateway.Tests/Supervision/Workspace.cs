@@ -41,6 +41,9 @@ internal sealed class Workspace : IDisposable
             ["Coordination__Worker__ShutdownGrace"] = "00:03:00",
         };
 
+    /// <summary>What starts <c>dev</c>.</summary>
+    public string[] Launcher { get; set; } = [];
+
     /// <summary>The live processes that have this folder as their current one.</summary>
     public List<int> Processes =>
         [
@@ -79,7 +82,7 @@ internal sealed class Workspace : IDisposable
 
     public async Task<Child> DevAsync(string[] program, params string[] options)
     {
-        var dev = Start([Tool, "dev", "--port", $"{Port}", .. options, "--", .. program]);
+        var dev = Start([.. Launcher, Tool, "dev", "--port", $"{Port}", .. options, "--", .. program]);
         await dev.LineAsync("Start a run:");
         return dev;
     }
@@ -137,7 +140,7 @@ internal sealed class Workspace : IDisposable
             TestContext.Current.TestOutputHelper?.WriteLine(child.Output);
             child.Dispose();
         }
-        Processes.ForEach(id => Linux.Kill(id));
+        Processes.ForEach(id => Unix.Kill(id));
         Http.Dispose();
         folder.Delete(recursive: true);
     }

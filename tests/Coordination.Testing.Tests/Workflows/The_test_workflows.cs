@@ -73,6 +73,23 @@ public sealed class The_test_workflows : IDisposable
     }
 
     [Fact]
+    public async Task Give_the_tests_on_another_system_the_files_that_Linux_has_built_for_it()
+    {
+        runner.Write(
+            "tests/Coordination.Testing.Tests/Systems/prepare.sh",
+            "#!/usr/bin/env bash\nmkdir \"$1\"; echo \"$2\" >\"$1/system\""
+        );
+        runner.Write("tools/python3", "#!/usr/bin/env bash");
+        runner.Write("tools/dotnet", "#!/usr/bin/env bash\necho \"${*: -2} on $(cat \"$COORDINATION_WINDOWS_FILES/system\")\"");
+        runner.Environment["PATH"] = $"{runner.Workspace}/tools:{runner.Environment["PATH"]}";
+
+        await runner.RunStepAsync(".github/scripts/other-system.sh prepare osx-arm64");
+        await runner.ShellAsync("""rm -r "$RUNNER_TEMP/files" """);
+
+        (await runner.RunStepAsync(".github/scripts/other-system.sh test")).ShouldBe("-trait long=windows on osx-arm64");
+    }
+
+    [Fact]
     public async Task Save_the_results_of_adjacent_suites_as_patches_that_apply_to_one_checkout()
     {
         const string Files = $"{SuiteResults.DataFile} {SuiteResults.Page}";
