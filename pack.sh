@@ -10,7 +10,7 @@ Builds the files of a release into FOLDER, and lists their checksums in FOLDER/S
 It publishes nothing. Every part has the version of the current commit.
 
 Parts:
-  linux-x64  linux-arm64  osx-x64  osx-arm64  win-x64
+  linux-x64  linux-arm64  linux-musl-x64  osx-x64  osx-arm64  win-x64
           an archive of the command `coordination`, which runs without .NET
   nuget   the NuGet packages
   wheel   the Python SDK; needs python3 with pip
@@ -18,15 +18,31 @@ Parts:
   all     all of these
 
 It needs the .NET SDK, Node.js 26 or later with npm, and zip for win-x64.
+It works with the tools of GNU and of macOS.
 HELP
 }
 
-systems=(linux-x64 linux-arm64 osx-x64 osx-arm64 win-x64)
+systems=(linux-x64 linux-arm64 linux-musl-x64 osx-x64 osx-arm64 win-x64)
 host=src/Coordination.Host
 
 fail() {
   echo "pack.sh: $*" >&2
   exit 1
+}
+
+# Otherwise the tar of macOS adds a file "._NAME" for each file with extended attributes.
+export COPYFILE_DISABLE=1
+
+# The archive names neither the builder's account nor the attributes of the builder's files.
+create_tar() {
+  case $(tar --version) in
+    bsdtar*) tar --uid 0 --gid 0 --numeric-owner --no-xattrs -czf "$@" ;;
+    *) tar --owner=0 --group=0 -czf "$@" ;;
+  esac
+}
+
+checksums() {
+  if command -v shasum >/dev/null; then shasum -a 256 "$@"; else sha256sum "$@"; fi
 }
 
 pack_archive() {
@@ -40,14 +56,14 @@ pack_archive() {
   cp LICENSE "$folder"
   case $1 in
     win-*) (cd "$work/$1" && rm -f "$out/$name.zip" && zip -qr "$out/$name.zip" coordination) ;;
-    *) tar --owner=0 --group=0 -czf "$out/$name.tar.gz" -C "$work/$1" coordination ;;
+    *) create_tar "$out/$name.tar.gz" -C "$work/$1" coordination ;;
   esac
 }
 
 # The SDKs' sources have the version X.Y.0, so copies of them get the commit's version.
 copy_sdk() {
   mkdir "$work/$1"
-  tar -c --exclude node_modules --exclude dist -C "sdks/$1" . | tar -x -C "$work/$1"
+  tar -cf - --exclude node_modules --exclude dist -C "sdks/$1" . | tar -xf - -C "$work/$1"
   cp LICENSE "$work/$1"
 }
 
@@ -95,4 +111,4 @@ for part in "${parts[@]}"; do
 done
 
 cd "$out"
-sha256sum -- [Cc]oordination*.* >SHA256SUMS
+checksums [Cc]oordination*.* >SHA256SUMS

@@ -3,6 +3,7 @@
 #
 # Unpacks the archive for SYSTEM and the npm package that pack.sh wrote into FOLDER. It starts `coordination dev` with an
 # agent, completes a run and loads the monitor's page. It needs Node.js, and also runs in Git Bash and in macOS's bash 3.2.
+# The archive for musl is tested in an Alpine container, which needs Docker.
 set -euo pipefail
 
 if [ $# -ne 2 ]; then
@@ -12,6 +13,11 @@ fi
 release=$(cd "$1" && pwd)
 system=$2
 start_timeout_seconds=120
+
+if [[ $system == linux-musl-* && -z ${IN_ALPINE-} ]]; then
+  exec docker run --rm --env IN_ALPINE=1 --volume "$(cd "$(dirname "$0")" && pwd):/scripts:ro" --volume "$release:/release:ro" \
+    node:26-alpine sh -c "apk add --no-cache bash curl && /scripts/smoke-test.sh /release $system"
+fi
 
 fail() {
   echo "smoke-test.sh: $*" >&2

@@ -47,6 +47,7 @@ jobs:
         include:
           - { system: linux-x64, runner: ubuntu-24.04 }
           - { system: linux-arm64, runner: ubuntu-24.04-arm }
+          - { system: linux-musl-x64, runner: ubuntu-24.04 }
           - { system: osx-x64, runner: macos-15-intel }
           - { system: osx-arm64, runner: macos-15 }
           - { system: win-x64, runner: windows-latest }

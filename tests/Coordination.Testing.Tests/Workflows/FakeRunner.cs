@@ -18,9 +18,8 @@ internal sealed class FakeRunner : IDisposable
     public FakeRunner()
     {
         var bin = root.CreateSubdirectory("bin").FullName;
-        var path = System.Environment.GetEnvironmentVariable("PATH")!.Split(':');
         foreach (var name in Utilities.Split(' '))
-            File.CreateSymbolicLink(Path.Combine(bin, name), path.Select(folder => Path.Combine(folder, name)).First(File.Exists));
+            File.CreateSymbolicLink(Path.Combine(bin, name), OnPath(name));
         foreach (var name in Fakes.Split(' '))
             File.CreateSymbolicLink(Path.Combine(bin, name), InRepository("tests/Coordination.Testing.Tests/Workflows/fake-tool.sh"));
         Workspace = root.CreateSubdirectory("work space").FullName;
@@ -49,6 +48,16 @@ internal sealed class FakeRunner : IDisposable
     /// <summary>Secrets and inputs, by variable. A step gets those that its <c>env</c> names, and a missing one is empty.</summary>
     public Dictionary<string, string> StepVariables { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Replaces GNU's tar and sha256sum with the programs that macOS has.</summary>
+    public void UseToolsOfMacOS()
+    {
+        var bin = Environment["PATH"];
+        File.Delete(Path.Combine(bin, "tar"));
+        File.Delete(Path.Combine(bin, "sha256sum"));
+        File.CreateSymbolicLink(Path.Combine(bin, "tar"), OnPath("bsdtar"));
+        File.CreateSymbolicLink(Path.Combine(bin, "shasum"), OnPath("shasum"));
+    }
+
     /// <summary>Copies a file of the repository into the workspace.</summary>
     public void CheckOut(string file) => File.Copy(InRepository(file), Prepare(file));
 
@@ -70,6 +79,14 @@ internal sealed class FakeRunner : IDisposable
     public Task<string> ShellAsync(string commands) => ExecuteAsync(commands, [], exitCode: 0);
 
     public void Dispose() => root.Delete(recursive: true);
+
+    private static string OnPath(string name) =>
+        System
+            .Environment.GetEnvironmentVariable("PATH")!
+            .Split(':')
+            .Select(folder => Path.Combine(folder, name))
+            .FirstOrDefault(File.Exists)
+        ?? throw new InvalidOperationException($"{name} is not on the PATH.");
 
     private static string InRepository(string path) => Path.Combine(ManualBlock.Root, path);
 

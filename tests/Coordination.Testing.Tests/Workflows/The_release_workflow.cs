@@ -51,6 +51,30 @@ public sealed class The_release_workflow : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Starts_the_archive_for_musl_in_Alpine()
+    {
+        (runner.Environment["RUN_RESPONSE"], runner.Environment["PAGE_RESPONSE"]) = (CompletedRun, Page);
+
+        var output = await runner.RunStepAsync(".github/scripts/smoke-test.sh artifacts/release linux-musl-x64");
+
+        output.ShouldStartWith("In Alpine:\nThe archive for linux-musl-x64 completed a run");
+    }
+
+    [Fact, Trait("long", "overlap")]
+    public async Task Packs_the_same_files_with_the_tools_of_macOS()
+    {
+        runner.UseToolsOfMacOS();
+
+        await runner.ShellAsync("./pack.sh 'on a Mac' all");
+
+        (await runner.ShellAsync("ls 'on a Mac'")).ShouldBe(await runner.ShellAsync("ls artifacts/release"));
+        (await runner.ShellAsync("cd 'on a Mac' && shasum -a 256 -c SHA256SUMS")).ShouldContain("osx-arm64.tar.gz: OK");
+        (await runner.ShellAsync("tar -tvf 'on a Mac'/*-osx-arm64.tar.gz")).ShouldMatch(
+            @"(?m)^-rwx\S+ +\d+ 0 +0 .* coordination/coordination$"
+        );
+    }
+
+    [Fact]
     public async Task Fails_with_the_command_s_output_as_soon_as_the_command_exits()
     {
         runner.Environment["DEV_ERROR"] = "Name a program after the options.";

@@ -93,7 +93,7 @@ case $call in
   "python3 -m pip wheel --no-deps --wheel-dir "*) touch "$6/coordination_agents-$version-py3-none-any.whl" ;;
   "npm ci "* | "npm version "*" $version") ;;
   "npm pkg set repository.type=git repository.url="*) echo "${4#*=}" >>package.json ;;
-  "npm pack --pack-destination "*) tar -czf "$3/coordination-agents-$version.tgz" --transform 's|^|package/|' LICENSE package.json ;;
+  "npm pack --pack-destination "*) mkdir package && cp LICENSE package.json package && tar -czf "$3/coordination-agents-$version.tgz" package ;;
   "zip -qr "*) tar -cf "$2" "$3" ;;
   "unzip -q "*.zip) tar -xf "$2" ;;
 
@@ -107,6 +107,11 @@ case $call in
   "curl "*" http://127.0.0.1:1/") echo "$PAGE_RESPONSE" ;;
 
   "gh release "*) github_release "${@:2}" ;;
+  "docker run --rm --env "*":/scripts:ro --volume "*":/release:ro node:"*"-alpine sh -c apk add "*" && /scripts/smoke-test.sh /release "*)
+    export "${4?}"
+    echo "In Alpine:"
+    "${6%%:*}/smoke-test.sh" "${8%%:*}" "${call##* }"
+    ;;
   "docker "*) docker_image "$@" ;;
   "dotnet nuget push "*" --source https://api.nuget.org/v3/index.json --api-key "*)
     authenticate nuget "$7"
