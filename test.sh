@@ -24,7 +24,8 @@ micromamba installs the two environments of sdks/python into artifacts/python an
 Unless COORDINATION_NODE and COORDINATION_NODE_PREVIOUS name programs with npm in their folders, it installs Node.js 26 and 22 into
 artifacts/node and artifacts/node-previous (300 MB). Except for --check, it installs Helm and kubectl into artifacts/kubernetes
 unless they are on the PATH. They check the manual's links, and all but --check and --unit build the documentation site and read it
-in Chromium. Of several shards, the last does that.
+in Chromium. Of several shards, the last does that. --unit and the suites "wide", "compose", "models" and "overlap" install zsh and
+bsdtar with apt-get, and PowerShell into artifacts/powershell unless COORDINATION_POWERSHELL names it.
 
   --check         what to run before a commit, in about five minutes: formatting, an incremental build of every project, the
                   tests of the code's structure and of the manual's pages, and every other quick test that needs no server
@@ -247,6 +248,16 @@ install_model_server() {
     command -v micromamba >/dev/null ||
         die "no llama-server here: name llama.cpp's server in COORDINATION_LLAMA_SERVER, or install micromamba, https://mamba.readthedocs.io"
     step llama micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge 'llama.cpp=9222=cpu*'
+}
+
+# The tutorials are also typed into zsh and PowerShell, and pack.sh also runs with the tar of macOS.
+install_shells() {
+    local prefix=$PWD/artifacts/powershell missing=()
+    command -v zsh >/dev/null || missing+=(zsh)
+    command -v bsdtar >/dev/null || missing+=(libarchive-tools)
+    [ ${#missing[@]} = 0 ] || install_packages "install zsh and bsdtar" "${missing[@]}"
+    if [ -n "${COORDINATION_POWERSHELL:-}" ] || [ -x "$prefix/pwsh" ]; then return 0; fi
+    step powershell dotnet tool install PowerShell --version 7.6.10 --tool-path "$prefix"
 }
 
 install_helm() {
@@ -535,6 +546,7 @@ if [ "$want" = check ]; then
 fi
 if [ "$want" = unit ]; then
     install_helm
+    install_shells
     test_alerts
     build
     exec "$run" unit ${shard:+--shard "$shard"}
@@ -547,6 +559,7 @@ fi
 install_tools() {
     prepare_servers
     if [ $all = yes ] || [ -z "$part" ] || [ "$part" = models ] || [ "$part" = wide ]; then install_model_server; fi
+    if [[ $full$part =~ ^yes(wide|compose|models|overlap)?$ || ${#unsteady[@]} != 0 ]]; then install_shells; fi
     install_browser
     install_pika
     install_pgbouncer

@@ -44,6 +44,36 @@ public sealed class When_a_project_is_started : IDisposable
         folder.EnumerateFileSystemInfos().ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData("python", "coordination_agents-{0}-py3-none-any.whl", "requirements.txt", "../packages/{0}\n")]
+    [InlineData("typescript", "coordination-agents-{0}.tgz", "package.json", "\"file:../packages/{0}\"")]
+    public async Task Its_manifest_names_the_newest_file_of_this_release(string language, string name, string manifest, string entry)
+    {
+        var release = typeof(Terminal).Assembly.GetName().Version!.ToString(2);
+        var packages = folder.CreateSubdirectory("packages");
+        foreach (var version in new[] { $"{release}.9", $"{release}.10", "99.0.0" })
+            await File.WriteAllTextAsync(
+                Path.Combine(packages.FullName, name.Replace("{0}", version)),
+                "",
+                TestContext.Current.CancellationToken
+            );
+
+        var typed = await InitAsync($"{language} shop");
+
+        typed.Error.ShouldBeEmpty();
+        typed.All.ShouldNotContain("*");
+        var text = await File.ReadAllTextAsync(Path.Combine(folder.FullName, "shop", manifest), TestContext.Current.CancellationToken);
+        text.ShouldContain(entry.Replace("{0}", name.Replace("{0}", $"{release}.10")));
+    }
+
+    [Fact]
+    public async Task A_missing_package_is_named()
+    {
+        folder.CreateSubdirectory("packages");
+
+        (await InitAsync("typescript shop")).Error.ShouldMatch(@"needs the file .*packages.coordination-agents-[\d.-]+\.tgz");
+    }
+
     private Task<Typed> InitAsync(string arguments) =>
         Typed.RunAsync([], ["init", .. arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries)], folder: folder.FullName);
 }

@@ -1,3 +1,5 @@
+using Coordination.Testing;
+
 namespace Coordination.Packages.Tests;
 
 /// <summary>The project in C#. Gateway.Tests has those of the SDKs.</summary>
@@ -29,13 +31,18 @@ public sealed class The_project_that_init_writes(Feed feed)
         Task<string> TypeAsync(string line) => outside.RunAsync("sh", "-c", $"cd shop && {line}");
     }
 
-    [Fact]
-    public async Task For_Agent_Framework_builds_without_a_warning_and_passes_its_test()
+    [Theory, InlineData(ShellKind.Zsh), InlineData(ShellKind.PowerShell)]
+    public async Task Has_a_README_whose_commands_work_in(ShellKind shell)
     {
         using var outside = new Outside(feed);
-        var tool = Path.Combine(Checkout.Root, "artifacts/bin/Coordination.Host", Feed.IsRelease ? "release" : "debug", "coordination");
-        await outside.RunAsync(tool, "init", "shop", "--framework", "agent-framework", "--packages", feed.Folder);
+        var readme = await outside.RunAsync(Tool, "init", "csharp", "my shop", "--packages", feed.Folder);
+        var command = shell.Running(
+            "cd 'my shop'\n" + string.Concat(ManualBlock.Of("README.md", readme).Select(block => block.For(shell)))
+        );
 
-        (await outside.RunAsync("sh", "-c", "cd shop && dotnet test -p:TreatWarningsAsErrors=true")).ShouldContain("succeeded: 1");
+        var printed = await outside.RunAsync(command[0], command[1..]);
+
+        printed.ShouldContain("succeeded: 1");
+        printed.ShouldContain("Paid 900 cents");
     }
 }

@@ -97,6 +97,7 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
                 Marked(EndToEnd, "long=overlap"),
                 Marked("Packages", "long=overlap"),
                 Marked("Telemetry", "long=overlap"),
+                Marked("Host", "long=overlap"),
                 Marked("Edges", "long=overlap") with
                 {
                     NeedsContainers = true,

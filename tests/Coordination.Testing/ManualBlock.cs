@@ -24,6 +24,9 @@ public sealed partial record ManualBlock(string Page, int Line, string Mark, str
     /// <summary>Commands about things that only the reader's site has. Nothing runs them.</summary>
     public const string YourCommands = "sh yours";
 
+    /// <summary>The form for PowerShell of the block directly above. The test of that block runs it.</summary>
+    public const string PowerShell = "powershell";
+
     /// <summary>The repository that this program was built from.</summary>
     public static string Root { get; } = FindRoot();
 
@@ -49,15 +52,19 @@ public sealed partial record ManualBlock(string Page, int Line, string Mark, str
     /// <summary>The file that the block is the content of, if the line above names one first.</summary>
     public string? FileName { get; private init; }
 
+    /// <summary>The text of the <see cref="PowerShell"/> block that directly follows, if there is one.</summary>
+    public string? PowerShellForm { get; private init; }
+
     /// <summary>The commands, each with the lines it goes on in, and without comments of their own.</summary>
     public IEnumerable<string> Lines =>
         Text.Replace("\\\n", " ", StringComparison.Ordinal)
             .Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .Where(line => line[0] != '#');
 
-    public static IEnumerable<ManualBlock> Of(string page)
+    public static IEnumerable<ManualBlock> Of(string page) => Of(page, File.ReadAllText(Path.Combine(Root, page)));
+
+    public static IEnumerable<ManualBlock> Of(string page, string text)
     {
-        var text = File.ReadAllText(Path.Combine(Root, page));
         return Fenced()
             .Matches(text)
             .Select(block => new ManualBlock(
@@ -70,8 +77,18 @@ public sealed partial record ManualBlock(string Page, int Line, string Mark, str
                 FileName = Named().Match(text[..block.Index].TrimEnd().Split("\n\n")[^1]) is { Success: true } named
                     ? named.Groups["file"].Value
                     : null,
+                PowerShellForm =
+                    block.NextMatch() is var next && next.Index == block.Index + block.Length + 2 && next.Groups["mark"].Value == PowerShell
+                        ? next.Groups["text"].Value
+                        : null,
             });
     }
+
+    /// <summary>What a reader types into this shell. The forms for PowerShell are written for Windows, whose virtual environments have another folder.</summary>
+    public string For(ShellKind shell) =>
+        shell == ShellKind.PowerShell && PowerShellForm is { } form
+            ? form.Replace("# PowerShell\n", "", StringComparison.Ordinal).Replace(".venv/Scripts/", ".venv/bin/", StringComparison.Ordinal)
+            : Text;
 
     public override string ToString() => Place;
 

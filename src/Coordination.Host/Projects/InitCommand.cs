@@ -52,7 +52,9 @@ internal static class InitCommand
                     kind is not null && !ProjectTemplate.Languages.Contains(first) && arguments.GetResult(folder) is not { Tokens: [_] };
                 var target = FullPath((isFolder ? first : null) ?? arguments.GetValue(folder)!);
                 var source = FullPath(arguments.GetValue(packages) ?? Path.Combine(target, "..", "packages"));
-                var files = ProjectTemplate.Files(LanguageOf(isFolder ? null : first, kind), kind, Path.GetRelativePath(target, source));
+                var chosen = LanguageOf(isFolder ? null : first, kind);
+                var package = PackageSource.Find(chosen, source);
+                var files = ProjectTemplate.Files(chosen, kind, PackageSource.InManifest(chosen, package, target));
                 await WriteAsync(target, files, cancellationToken);
                 invocation.Output.Show(
                     new { folder = target, files = files.Keys },
@@ -62,6 +64,8 @@ internal static class InitCommand
                     invocation.Output.Note(
                         $"The project installs Coordination from {source}, which does not exist. Put a release's packages there."
                     );
+                if (package != source && !File.Exists(package))
+                    invocation.Output.Note($"The project needs the file {package}, which does not exist yet.");
                 return ExitCode.Ok;
             }
         );

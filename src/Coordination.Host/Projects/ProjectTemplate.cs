@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Security;
 
 namespace Coordination.Host.Projects;
 
@@ -28,20 +27,17 @@ internal static class ProjectTemplate
     /// <summary>Returns the text of each file by its path in the project.</summary>
     /// <param name="language">The project's language.</param>
     /// <param name="framework">One of that language's frameworks, or null.</param>
-    /// <param name="packages">The path from the project to Coordination's packages.</param>
+    /// <param name="packages">Where the project's manifest finds Coordination, in the manifest's syntax.</param>
     public static SortedDictionary<string, string> Files(string language, string? framework, string packages)
     {
         var files = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        // npm takes any other relative path for a repository on GitHub.
-        packages = packages.StartsWith("..", StringComparison.Ordinal) ? packages : Path.Combine(".", packages);
         foreach (var (path, resource) in Folders[language].Concat(Folders[$"{language}-{framework}"]))
         {
             using var reader = new StreamReader(Assembly.GetManifestResourceStream(resource)!);
-            var quoted = Path.GetExtension(path) == ".config" ? SecurityElement.Escape(packages) : ShellWord.Of(packages);
             files[path] = reader
                 .ReadToEnd()
                 .Replace("{{release}}", Assembly.GetName().Version!.ToString(2), StringComparison.Ordinal)
-                .Replace("{{packages}}", quoted, StringComparison.Ordinal);
+                .Replace("{{packages}}", packages, StringComparison.Ordinal);
         }
         return files;
     }
