@@ -1,14 +1,18 @@
 using System.CommandLine.Parsing;
 using System.Diagnostics;
+using System.Net;
 using System.Text;
 using System.Text.Json;
+using Coordination.Client;
 using Coordination.Host.Ballots;
 using Coordination.Host.Budgets;
 using Coordination.Host.CommandLine;
+using Coordination.Host.Development;
 using Coordination.Host.Runs;
 using Coordination.Host.Schedules;
 using Coordination.Host.Teams;
 using Coordination.Monitor;
+using Coordination.Testing;
 using Coordination.Workers;
 using Npgsql;
 
@@ -138,6 +142,49 @@ public sealed class When_a_printed_command_is_pasted
         new NpgsqlConnectionStringBuilder(words.Single()).Database.ShouldBe("ann's");
     }
 
+    [Fact, Trait("long", "overlap")]
+    public async Task In_PowerShell_a_program_receives_every_value_unchanged()
+    {
+        string[] values =
+        [
+            .. Awkward,
+            "it\u2019s; echo x",
+            "\u201cso\u201d\t",
+            "-a.b",
+            "-a:b",
+            "a,b",
+            "1kb",
+            "0x10",
+            @"C:\Ann's files\",
+            "",
+        ];
+        var commands = values.Select(value => PrintedCommand.Of("runs answer", value).Option("note", value).ToString()).ToList();
+        var translated = commands.Select(command => Harmless.Of(PowerShellCommand.Of(command)));
+
+        var printed = await RunAsync(
+            ShellKind.PowerShell.Running(string.Join('\n', translated).Replace("coordination ", @"printf '%s\0' "))
+        );
+
+        printed.Split('\0')[..^1].ShouldBe(await WordsAsync(string.Join('\n', commands)));
+    }
+
+    [Fact, Trait("long", "overlap")]
+    public async Task In_PowerShell_the_request_that_dev_prints_posts_its_body()
+    {
+        const string Body = """{"input":{"text":"it's $5"}}""";
+        var url = $"http://127.0.0.1:{FreePort.Next()}/";
+        using var server = new HttpListener { Prefixes = { url } };
+        server.Start();
+
+        var printed = RunAsync(ShellKind.PowerShell.Running(DevApplication.Request($"{url}runs?wait=10", Body, isForPowerShell: true)));
+        var call = await server.GetContextAsync().WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        await call.Request.InputStream.CopyToAsync(call.Response.OutputStream, TestContext.Current.CancellationToken);
+        call.Response.Close();
+
+        (call.Request.HttpMethod, call.Request.RawUrl, call.Request.ContentType).ShouldBe(("POST", "/runs?wait=10", "application/json"));
+        JsonElement.DeepEquals(JsonElement.Parse(await printed), JsonElement.Parse(Body)).ShouldBeTrue();
+    }
+
     private static async Task<string[]> ValuesAsync(string command)
     {
         var root = CoordinationCommand.Build(new Terminal(TextReader.Null, TextWriter.Null, TextWriter.Null));
@@ -152,19 +199,23 @@ public sealed class When_a_printed_command_is_pasted
         var script = "coordination() { printf '%s\\0' \"$@\"; }\n" + Harmless.Of(command);
         var outputs = new HashSet<string>(StringComparer.Ordinal);
         foreach (var shell in Shells)
-        {
-            using var process = Process.Start(
-                new ProcessStartInfo(shell, ["-c", script])
-                {
-                    UseShellExecute = false,
-                    RedirectStandardOutput = true,
-                    StandardOutputEncoding = Encoding.UTF8,
-                }
-            )!;
-            outputs.Add(await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken));
-            await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-            process.ExitCode.ShouldBe(0, command);
-        }
+            outputs.Add(await RunAsync([shell, "-c", script]));
         return outputs.ShouldHaveSingleItem(command).Split('\0')[..^1];
+    }
+
+    private static async Task<string> RunAsync(string[] command)
+    {
+        using var process = Process.Start(
+            new ProcessStartInfo(command[0], command[1..])
+            {
+                UseShellExecute = false,
+                RedirectStandardOutput = true,
+                StandardOutputEncoding = Encoding.UTF8,
+            }
+        )!;
+        var output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
+        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
+        process.ExitCode.ShouldBe(0, command[^1]);
+        return output;
     }
 }

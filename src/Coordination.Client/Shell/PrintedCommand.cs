@@ -39,6 +39,10 @@ internal sealed class PrintedCommand
         return this;
     }
 
+    /// <summary>Returns the command for the terminal of this process. Never store it, because it depends on the system.</summary>
+    public string ForTerminal() => PowerShellCommand.IfPreferred(ToString());
+
+    /// <summary>Returns the command for a POSIX shell.</summary>
     public override string ToString()
     {
         var quoted = arguments.Select(ShellWord.Of);

@@ -22,7 +22,7 @@ internal static class ShellWord
             : $"'{value.Replace("'", "'\\''", StringComparison.Ordinal)}'";
     }
 
-    private static bool IsInvisible(Rune rune) =>
+    public static bool IsInvisible(Rune rune) =>
         Rune.GetUnicodeCategory(rune)
             is UnicodeCategory.Control
                 or UnicodeCategory.Format

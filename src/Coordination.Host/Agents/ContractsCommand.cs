@@ -237,7 +237,7 @@ internal static class ContractsCommand
             foreach (var difference in change.Differences)
                 output.Line($"  {difference}");
             output.Line(
-                $"to accept   {PrintedCommand.Of("contracts accept", contract.Contract).Option("agent", contract.AgentType).Option("schema", change.Hash)}"
+                $"to accept   {PrintedCommand.Of("contracts accept", contract.Contract).Option("agent", contract.AgentType).Option("schema", change.Hash).ForTerminal()}"
             );
         }
     }

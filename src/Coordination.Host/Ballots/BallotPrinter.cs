@@ -63,7 +63,7 @@ internal static class BallotPrinter
         if (ballot.Status == "people")
         {
             foreach (var choice in ballot.Options.Append("none").Distinct(StringComparer.Ordinal))
-                output.Line($"answer with: {PrintedCommand.Of("ballots answer", ballot.BallotId, choice)}");
+                output.Line($"answer with: {PrintedCommand.Of("ballots answer", ballot.BallotId, choice).ForTerminal()}");
         }
     }
 

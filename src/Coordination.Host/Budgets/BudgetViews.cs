@@ -58,8 +58,8 @@ internal sealed record HoldingBudget(string BudgetId, string? UnpricedModel, str
     public string Lines() =>
         $"""
             held by      budget {BudgetId}{(UnpricedModel is null ? "" : $": model '{Text.Bounded(UnpricedModel, 100)}' has no price")}
-            to resume    {ToResume}
-            to cancel    {ToCancel}
+            to resume    {PowerShellCommand.IfPreferred(ToResume)}
+            to cancel    {PowerShellCommand.IfPreferred(ToCancel)}
             """;
 }
 

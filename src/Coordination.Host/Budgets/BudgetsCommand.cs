@@ -174,7 +174,7 @@ internal static class BudgetsCommand
         foreach (var alert in alerts)
         {
             output.Line($"{Output.When(alert.RaisedAt)}  {alert.Kind}: {alert.Message}");
-            foreach (var next in alert.Next)
+            foreach (var next in alert.Next.Select(PowerShellCommand.IfPreferred))
                 output.Line($"  {next}");
         }
     }

@@ -77,11 +77,17 @@ internal sealed class DevApplication(Service service, string? callerRole, bool c
         address = app.Urls.First();
     }
 
+    /// <summary>Returns the command that posts a body. In Windows PowerShell, <c>curl</c> is another command, and <c>curl.exe</c> would lose the body's quotes.</summary>
+    internal static string Request(string url, string body, bool isForPowerShell) =>
+        isForPowerShell
+            ? $"Invoke-RestMethod '{url}' -Method Post -ContentType application/json -Body {PowerShellCommand.Of(ShellWord.Quoted(body))} | ConvertTo-Json -Depth 20"
+            : $"curl '{url}' -H 'Content-Type: application/json' -d {ShellWord.Of(body)}";
+
     private void PrintAddresses(WebApplication app, AgentRegistration? agent)
     {
         var input = agent?.Adapter.Schemas?.Input is { } schema ? JsonShape.Example(schema) : null;
         var (api, body) = ($"{app.Urls.First()}{ApiPath}", $$"""{"input":{{input ?? "{}"}}}""");
-        var curl = $"curl '{api}/agents/{agent?.Type}/runs?wait=10' -H 'Content-Type: application/json' -d {ShellWord.Of(body)}";
+        var request = Request($"{api}/agents/{agent?.Type}/runs?wait=10", body, PowerShellCommand.IsPreferred);
         output.Show(
             new
             {
@@ -97,7 +103,7 @@ internal sealed class DevApplication(Service service, string? callerRole, bool c
                 if (agent is null)
                     return;
                 output.Line("Start a run:");
-                output.Line($"  {curl}");
+                output.Line($"  {request}");
             }
         );
     }

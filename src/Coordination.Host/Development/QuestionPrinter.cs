@@ -16,7 +16,7 @@ internal sealed class QuestionPrinter(RunClient runs, Output output) : PeriodicS
         {
             output.Line($"Run {question.RunId} asks:");
             output.Quote(question.Question);
-            output.Line($"  {RowOf(question).Command}");
+            output.Line($"  {PowerShellCommand.IfPreferred(RowOf(question).Command)}");
         }
         printed = [.. open.Select(RowOf)];
     }

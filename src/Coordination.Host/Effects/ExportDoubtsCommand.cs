@@ -59,7 +59,7 @@ internal static class ExportDoubtsCommand
                     _ =>
                         output.Line(
                             $"Wrote {export.Effects.Count} effect(s) in doubt to {file}. Fill in their verdicts, and check them with "
-                                + $"`{PrintedCommand.Of("effects reconcile", file).Flag("dry-run")}`."
+                                + $"`{PrintedCommand.Of("effects reconcile", file).Flag("dry-run").ForTerminal()}`."
                         )
                 );
                 return ExitCode.Ok;

@@ -112,7 +112,7 @@ internal static class LocksCommand
             output.Note($"The first {waiters.Count:N0} of {one.Waiting:N0} waiters are shown; --limit shows more.");
         if (one.Holders is [{ State: not LockRequest.Closed, ReleasedBy: null } holder, ..])
             output.Line(
-                $"to release   {PrintedCommand.Of("locks release", one.Name).Option("tenant", one.Tenant).Option("run", holder.RunId)}"
+                $"to release   {PrintedCommand.Of("locks release", one.Name).Option("tenant", one.Tenant).Option("run", holder.RunId).ForTerminal()}"
             );
     }
 

@@ -136,7 +136,7 @@ internal static class RunPrinter
             output.Line($"default      applies at {Output.When(step.QuestionEndsAt)}");
             output.Quote(answer);
         }
-        output.Line($"to answer    {new QuestionRow(runId, step.StepId, step.QuestionId!).Command}");
+        output.Line($"to answer    {PowerShellCommand.IfPreferred(new QuestionRow(runId, step.StepId, step.QuestionId!).Command)}");
     }
 
     /// <summary>The command that shows what a person is to decide, and how.</summary>
@@ -149,7 +149,7 @@ internal static class RunPrinter
 
     /// <summary>Why a run stands still, and how it goes on.</summary>
     public static string Stopped(FleetStop stop) =>
-        $"stopped      waits for the end of {stop.InWords} (`{PrintedCommand.Of("resume", stop.Id)}`{(stop.EndsAt is { } end ? $", or automatically at {Output.When(end)}" : "")})";
+        $"stopped      waits for the end of {stop.InWords} (`{PrintedCommand.Of("resume", stop.Id).ForTerminal()}`{(stop.EndsAt is { } end ? $", or automatically at {Output.When(end)}" : "")})";
 
     public static TextTable Steps(IReadOnlyList<StepRow> steps)
     {

@@ -180,7 +180,7 @@ internal static class RunsCommand
                         }
                         invocation.Output.Table(table, runs.Count, most, "run");
                         foreach (var question in questions)
-                            invocation.Output.Line(question.Command);
+                            invocation.Output.Line(PowerShellCommand.IfPreferred(question.Command));
                         foreach (var ballot in ballots)
                             invocation.Output.Line(RunPrinter.BallotCommand(ballot));
                     }

@@ -53,6 +53,6 @@ internal sealed class TranscriptOptions
     public void NoteNextPage(Invocation invocation, Guid runId, string next)
     {
         var command = PrintedCommand.Of("runs show", runId).Option("step", invocation.Arguments.GetValue(Step)).Option("after", next);
-        invocation.Output.Note($"The transcript continues: `{command}`");
+        invocation.Output.Note($"The transcript continues: `{command.ForTerminal()}`");
     }
 }

@@ -40,7 +40,7 @@ internal static class WatchedFeed
         catch (Exception) when (feed.Last is { } last)
         {
             printer.FlushAll();
-            output.Note($"To continue: {PrintedCommand.Of("runs watch", runId).Option("after", last.Cursor)}");
+            output.Note($"To continue: {PrintedCommand.Of("runs watch", runId).Option("after", last.Cursor).ForTerminal()}");
             throw;
         }
 

@@ -116,7 +116,7 @@ internal static class StopCommands
     {
         var until = stopped.Stop.EndsAt is { } end ? $" It ends at {Output.When(end)}." : "";
         output.Line(
-            $"Stopped: {Covered(stopped.Stop)}. No new call that it covers will start.{until} To resume: {PrintedCommand.Of("resume", stopped.Stop.Id)}"
+            $"Stopped: {Covered(stopped.Stop)}. No new call that it covers will start.{until} To resume: {PrintedCommand.Of("resume", stopped.Stop.Id).ForTerminal()}"
         );
         if (stopped.Stop.Covers.StartsWith("run:", StringComparison.Ordinal))
             output.Line($"Its child runs continue. To stop them too: {PrintedCommand.Of("stop tree", stopped.Stop.RunId)}");
