@@ -11,7 +11,11 @@ import { addressOf, allSections, isInMenu, linkTo, nav, sidebar } from '../src/n
 const title = 'Coordination'
 const description = 'Durable orchestration for LLM agents in C#, Python and TypeScript.'
 const modules = join(repository, 'site/node_modules')
-const restoreLanguage = `try { document.documentElement.dataset.language = localStorage.getItem('coordination-language') || 'csharp' } catch {}`
+const restoreTabs = `try {
+  const { dataset } = document.documentElement
+  dataset.language = localStorage.getItem('coordination-language') || 'csharp'
+  dataset.shell = localStorage.getItem('coordination-shell') || (navigator.userAgent.includes('Windows') ? 'powershell' : 'sh')
+} catch {}`
 
 /** Leads the links between the repository's files to their addresses on the site. */
 function repositoryLinks(md: MarkdownIt): void {
@@ -56,7 +60,7 @@ export default defineConfig({
   ignoreDeadLinks: true,
   vite: { resolve: { alias: { vue: join(modules, 'vue') } }, build: { chunkSizeWarningLimit: 5000 } },
   // Before the first paint, so that no page shows another language first.
-  head: [['script', {}, restoreLanguage]],
+  head: [['script', {}, restoreTabs]],
   transformHead: ({ page }) => [['link', { rel: 'icon', href: `${'../'.repeat(page.split('/').length - 1)}icon.png` }]],
   // Otherwise such a page would lead on to the menu's first.
   transformPageData: ({ relativePath: page }) => (isInMenu(page) ? {} : { frontmatter: { next: false } }),

@@ -37,6 +37,10 @@ test('consecutive blocks in different languages become tabs', () => {
   assert.deepEqual(tabsOf(`${blocks('csharp', 'csharp')}Text\n\n${blocks('python')}`), [])
 })
 
+test('shells become tabs of their own', () => {
+  assert.deepEqual(tabsOf(blocks('ts', 'sh sdk', 'powershell', 'python')), ['bash, zsh: sh', 'PowerShell: powershell'])
+})
+
 test('a repeated language starts a new group, whose first tab stands in for a missing language', () => {
   assert.deepEqual(tabsOf(blocks('csharp', 'ts', 'ts', 'python')), [
     'C#: csharp python',

@@ -70,6 +70,19 @@ test('a chosen language is shown in all groups, on other pages and at the next v
   assert.deepEqual(await shownLanguages(await open('docs/guides/effects.html')), ['Python'])
 })
 
+test('a chosen shell is kept, and leaves the language as it is', async () => {
+  const shownShells = async (page: Page): Promise<string[]> => [
+    ...new Set(await page.locator('.tabs-of-languages > [data-shown-for]:visible .lang').allTextContents()),
+  ]
+  const page = await open('docs/guides/python.html')
+  const language = await page.locator('html').getAttribute('data-language')
+  assert.deepEqual(await shownShells(page), ['sh'])
+  await page.getByRole('button', { name: 'PowerShell' }).first().click()
+  assert.deepEqual(await shownShells(page), ['powershell'])
+  assert.equal(await page.locator('html').getAttribute('data-language'), language)
+  assert.deepEqual(await shownShells(await open('docs/guides/typescript.html')), ['powershell'])
+})
+
 test('the search finds a guide and the members of each language, but no forwarding page', async () => {
   const page = await open('docs/guides/locks.html')
   await page.getByRole('button', { name: 'Search' }).click()
