@@ -3,7 +3,7 @@ using Coordination.Testing;
 namespace Coordination.Packages.Tests;
 
 /// <summary>A page whose long commands are typed one block after the other, none left out.</summary>
-internal sealed class PageInHand(string page)
+internal sealed class PageInHand(string page, ShellKind shell = ShellKind.Bash)
 {
     private readonly Queue<ManualBlock> left = new(
         ManualBlock.Of(page).Where(block => block.Mark is ManualBlock.LongCommands or ManualBlock.LongSession)
@@ -15,7 +15,7 @@ internal sealed class PageInHand(string page)
     {
         var block = left.Dequeue();
         block.Text.ShouldContain(containing, Case.Sensitive, $"{block.Place} is new: type it in its test");
-        return block.Text;
+        return block.For(shell);
     }
 
     /// <summary>Blocks that another test types.</summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using Coordination.Testing;
 
 namespace Coordination.Packages.Tests;
 
@@ -15,10 +16,18 @@ internal sealed class Terminal : IDisposable
 
     /// <param name="folder">Where it begins.</param>
     /// <param name="environment">What is set there besides this process's own.</param>
-    public Terminal(string folder, IReadOnlyDictionary<string, string> environment)
+    /// <param name="kind">The shell.</param>
+    public Terminal(string folder, IReadOnlyDictionary<string, string> environment, ShellKind kind = ShellKind.Bash)
     {
-        this.folder = folder;
-        var start = new ProcessStartInfo("bash", ["--noprofile", "--norc"])
+        (this.folder, Kind) = (folder, kind);
+        string[] command = kind switch
+        {
+            ShellKind.Bash => ["bash", "--noprofile", "--norc"],
+            // Interactive, because zsh then knows no comments. It has no job control, line editor or prompt.
+            ShellKind.Zsh => ["env", "PS1=", "PS2=", "zsh", "-fis", "+m", "+Z", "+o", "promptcr", "+o", "promptsp"],
+            _ => kind.Running("while ($null -ne ($typed = [Console]::In.ReadLine())) { Invoke-Expression $typed }"),
+        };
+        var start = new ProcessStartInfo("bash", ["-c", "exec \"$@\" 2>&1", "bash", .. command])
         {
             WorkingDirectory = folder,
             RedirectStandardInput = true,
@@ -36,9 +45,18 @@ internal sealed class Terminal : IDisposable
         shell = Process.Start(start)!;
         shell.OutputDataReceived += (_, line) => Keep(line.Data);
         shell.BeginOutputReadLine();
-        shell.StandardInput.WriteLine($"exec 2>&1; set -E -o pipefail; trap 'echo \"{Failure}$BASH_COMMAND\"' ERR");
+        shell.StandardInput.WriteLine(
+            kind switch
+            {
+                ShellKind.Bash => $"set -E -o pipefail; trap 'echo \"{Failure}$BASH_COMMAND\"' ERR",
+                ShellKind.Zsh => $"set -o pipefail; trap 'echo \"{Failure}with $?\"' ZERR",
+                _ => "$ProgressPreference = 'SilentlyContinue'",
+            }
+        );
         shell.StandardInput.Flush();
     }
+
+    public ShellKind Kind { get; }
 
     public string Output
     {
@@ -56,7 +74,7 @@ internal sealed class Terminal : IDisposable
     {
         var before = Output.Length;
         var end = $"{End}{Begin(block)}";
-        await Coordination.Testing.Eventually.Until(
+        await Eventually.Until(
             () => shell.HasExited || Output.IndexOf(end, before, StringComparison.Ordinal) >= 0,
             maxWait,
             $"the end of\n{block}\nIt printed:\n{Output[before..]}",
@@ -80,15 +98,28 @@ internal sealed class Terminal : IDisposable
         shell.Dispose();
     }
 
-    // From a file: what a program reads from its input is not the next line that is typed.
     private int Begin(string block)
     {
         var number = ++typed;
-        var file = Path.Combine(folder, $".typed-{number}-{shell.Id}");
-        File.WriteAllText(file, block);
-        shell.StandardInput.WriteLine($". '{file}' </dev/null; echo '{End}{number}'");
+        // What a program reads from its input must not be the next line that is typed.
+        shell.StandardInput.WriteLine(
+            Kind switch
+            {
+                ShellKind.Bash => $". '{Save("")}' </dev/null; echo '{End}{number}'",
+                // In a file, zsh would accept comments. A pattern without a match ends the block, and runs no trap.
+                ShellKind.Zsh => $"{{\n{block}\n}} </dev/null\n(( $? == 0 )) || echo '{Failure}'; echo '{End}{number}'",
+                _ => $"try {{ . '{Save(".ps1")}' | Out-Host }} catch {{ Write-Host \"{Failure}$_\" }}; Write-Host '{End}{number}'",
+            }
+        );
         shell.StandardInput.Flush();
         return number;
+
+        string Save(string extension)
+        {
+            var file = Path.Combine(folder, $".typed-{number}-{shell.Id}{extension}");
+            File.WriteAllText(file, block);
+            return file;
+        }
     }
 
     private void Keep(string? line)

@@ -86,11 +86,7 @@ public sealed class The_archive : IAsyncDisposable
         terminal.Dispose();
         using (var cleaner = new Terminal(folder.FullName, new Dictionary<string, string>()))
         {
-            await cleaner.TypeAsync(
-                $"docker rm --force {name} || true\ndocker image rm {name} {name}-command || true\n",
-                MaxWait,
-                CancellationToken.None
-            );
+            await cleaner.TypeAsync($"docker rm --force {name} || true\ndocker image rm {name} || true\n", MaxWait, CancellationToken.None);
         }
         folder.Delete(recursive: true);
     }
@@ -98,14 +94,17 @@ public sealed class The_archive : IAsyncDisposable
     private async Task BuildImageAsync()
     {
         var page = new PageInHand("docs/operating/packages.md");
+        var unpack = page.Next("tar -xzf");
         await TypeAsync(page.Next("pack.sh"), BuildTimeout);
         await TypeAsync("CLONE/.github/scripts/smoke-test.sh . linux-x64", BuildTimeout);
-        await TypeAsync(page.Next("tar -xzf"));
+        await TypeAsync(unpack);
+        // The_first_pages types this.
+        page.Skip("dotnet publish");
         await TypeAsync("npm init -y && npm pkg set type=module && npm install ./coordination-agents-*.tgz openai zod", BuildTimeout);
         var agent = new PageInHand("docs/guides/typescript.md").File("agent.ts");
         await File.WriteAllTextAsync(Path.Combine(folder.FullName, "agent.ts"), agent, Cancel);
         await File.WriteAllTextAsync(Path.Combine(folder.FullName, "Dockerfile"), Localize(page.File("Dockerfile")), Cancel);
-        await TypeAsync(page.Next("docker import"), BuildTimeout);
+        await TypeAsync(page.Next("docker build"), BuildTimeout);
     }
 
     /// <summary>Starts the container, and waits until <c>dev</c> has printed its example request that many times.</summary>
@@ -136,6 +135,5 @@ public sealed class The_archive : IAsyncDisposable
                 RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "linux-arm64" : "linux-x64",
                 StringComparison.Ordinal
             )
-            .Replace("coordination-command", $"{name}-command", StringComparison.Ordinal)
             .Replace("support-agent", name, StringComparison.Ordinal);
 }

@@ -1,3 +1,5 @@
+using System.IO.Compression;
+using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Coordination.Testing;
 
@@ -5,13 +7,14 @@ namespace Coordination.Packages.Tests;
 
 /// <summary>What the README and the pages after it have a newcomer type, from an empty folder: a clone, packages, a first agent, servers, a team, a ballot.</summary>
 [Trait("needs", "servers"), Trait("needs", "containers"), Trait("long", "compose")]
-public sealed partial class The_first_pages : IAsyncDisposable
+public sealed partial class The_first_pages(Feed feed) : IAsyncDisposable
 {
     private const string Pack = "dotnet pack coordination -o packages\n";
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(20);
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-newcomer-");
     private readonly List<Terminal> terminals = [];
     private Terminal? host;
+    private ShellKind shell;
     private readonly Dictionary<string, string> ids = new(StringComparer.Ordinal);
 
     // Others may use the usual ports of this machine.
@@ -36,8 +39,8 @@ public sealed partial class The_first_pages : IAsyncDisposable
         await TypeAsync(here, readme.Next("git clone").Replace("URL", Checkout.Root, StringComparison.Ordinal));
         readme.ShouldBeDone();
         var packages = new PageInHand("docs/operating/packages.md");
-        // The_archive types these.
-        packages.Skip("pack.sh", "tar -xzf", "docker import");
+        // The_archive and the tests below type these.
+        packages.Skip("tar -xzf", "pack.sh", "dotnet publish", "docker build");
         (await TypeAsync(here, packages.Next("jq -r"))).ShouldContain("pkg:nuget/MassTransit@");
         (await TypeAsync(here, packages.Next("*.nuspec"))).ShouldContain("commit=");
         packages.ShouldBeDone();
@@ -48,6 +51,78 @@ public sealed partial class The_first_pages : IAsyncDisposable
         await TeamAsync(Open(""));
         await BallotAsync(Open(""));
         await MonitorAsync(sample);
+    }
+
+    [AskedForFact("COORDINATION_COMPOSE")]
+    public Task Lead_to_a_first_agent_in_zsh() => FirstAgentInAsync(ShellKind.Zsh);
+
+    [AskedForFact("COORDINATION_COMPOSE")]
+    public Task Lead_to_a_first_agent_in_PowerShell() => FirstAgentInAsync(ShellKind.PowerShell);
+
+    [AskedForFact("COORDINATION_COMPOSE")]
+    public async Task Lead_to_the_crash_demo_in_zsh_and_PowerShell()
+    {
+        var readme = new PageInHand("README.md");
+        var sample = readme.Next("samples/TicketTriage");
+        readme.Skip("docker compose up");
+        var clone = readme.Next("git clone").Split('\n')[0].Replace("URL", Checkout.Root, StringComparison.Ordinal);
+        shell = ShellKind.PowerShell;
+        await TypeAsync(Open(""), clone);
+
+        foreach (var kind in new[] { ShellKind.PowerShell, ShellKind.Zsh })
+        {
+            shell = kind;
+            (await TypeAsync(Open("coordination"), sample)).ShouldContain("\"duplicateEffects\":0");
+        }
+    }
+
+    [AskedForFact("COORDINATION_COMPOSE")]
+    public async Task Give_Compose_its_settings_and_the_ticket_in_PowerShell()
+    {
+        shell = ShellKind.PowerShell;
+        var (readme, here) = (new PageInHand("README.md", shell), Open(""));
+        readme.Skip("samples/TicketTriage");
+        folder.CreateSubdirectory("deploy");
+        Write("deploy/ticket.json", "the ticket");
+
+        // The test of Compose's page runs the same commands of Docker.
+        var printed = await TypeAsync(here, $"function docker {{ \"$args $input\" }}\n{readme.Next("docker compose up")}");
+
+        printed.ShouldContain("submit - --wait the ticket");
+        (await File.ReadAllLinesAsync(Path.Combine(folder.FullName, ".env"), Cancel)).ShouldBe(
+            new PageInHand("docs/operating/compose.md").Next("docker compose up").Split('\n')[..2].Select(line => line.Split(' ')[1])
+        );
+    }
+
+    [AskedForFact("COORDINATION_COMPOSE")]
+    public async Task Lead_to_the_command_and_the_SDKs_without_bash()
+    {
+        shell = ShellKind.PowerShell;
+        var (page, here) = (new PageInHand("docs/operating/packages.md", shell), Open(""));
+        var unpack = page.Next("tar -xzf").Replace("coordination;", "coordination:", StringComparison.Ordinal);
+        page.Skip("pack.sh");
+        await TypeAsync(here, $"git clone '{Checkout.Root}' clone");
+        await TypeAsync(here, $"$env:PATH += ':{Path.GetDirectoryName(PythonEnvironment.Interpreter)}'");
+
+        await TypeAsync(here, page.Next("dotnet publish").Replace("CLONE", "./clone", StringComparison.Ordinal));
+
+        folder.GetFiles("coordination_agents-*.whl").ShouldHaveSingleItem();
+        folder.GetFiles("coordination-agents-*.tgz").ShouldHaveSingleItem();
+        // This system's build stands in for the archive of Windows.
+        var download = folder.CreateSubdirectory("download").FullName;
+        var archive = Path.Combine(download, "coordination-1.2.3-win-x64.zip");
+        await ZipFile.CreateFromDirectoryAsync(
+            Path.Combine(folder.FullName, "coordination"),
+            archive,
+            CompressionLevel.NoCompression,
+            includeBaseDirectory: true,
+            Cancel
+        );
+        Write("download/SHA256SUMS", "");
+        var other = Open("download");
+        (await Should.ThrowAsync<InvalidOperationException>(TypeAsync(other, unpack))).Message.ShouldContain("@failed Wrong checksum");
+        Write("download/SHA256SUMS", Convert.ToHexStringLower(SHA256.HashData(await File.ReadAllBytesAsync(archive, Cancel))));
+        (await TypeAsync(other, unpack)).ShouldContain(Feed.Built[..Feed.Built.LastIndexOf('.')]);
     }
 
     public async ValueTask DisposeAsync()
@@ -66,9 +141,22 @@ public sealed partial class The_first_pages : IAsyncDisposable
         folder.Delete(recursive: true);
     }
 
+    /// <summary>Takes the tests' own packages, because packing takes minutes and its command is the same in every shell.</summary>
+    private async Task FirstAgentInAsync(ShellKind kind)
+    {
+        shell = kind;
+        var here = Open("");
+        var readme = new PageInHand("README.md", shell);
+        readme.Skip("samples/TicketTriage", "docker compose up");
+        Directory.CreateSymbolicLink(Path.Combine(folder.FullName, "packages"), feed.Folder);
+        await TypeAsync(here, readme.Next("git clone").Split(Pack)[1]);
+
+        await FirstAgentAsync(here);
+    }
+
     private async Task FirstAgentAsync(Terminal here)
     {
-        var page = new PageInHand("docs/start/first-agent.md");
+        var page = new PageInHand("docs/start/first-agent.md", shell);
         page.Next("dotnet pack").ShouldBe(Pack);
         await TypeAsync(here, page.Next("dotnet new console"));
         Write("Greetings/nuget.config", page.File("nuget.config"));
@@ -82,14 +170,15 @@ public sealed partial class The_first_pages : IAsyncDisposable
         var slow = Open("Greetings");
         slow.Leave($"echo y | {page.Next("SLOW_BANK")}");
         await SaysAsync(slow, "Now run: ");
-        await TypeAsync(here, slow.Output.Split("Now run: ")[1].Split('\n')[0]);
+        var kill = slow.Output.Split("Now run: ")[1].Split('\n')[0];
+        await TypeAsync(here, shell == ShellKind.PowerShell ? kill.Replace("kill -9", "Stop-Process", StringComparison.Ordinal) : kill);
         await PlayAsync(here, page.Next("already paid"));
 
         await TypeAsync(here, page.Next("dotnet new xunit"));
         Write("Greetings.Tests/UnitTest1.cs", page.File("UnitTest1.cs"));
         await TypeAsync(here, page.Next("dotnet test"));
 
-        await HostAsync("Greetings", page.Next("coordination host"));
+        await HostAsync("Greetings", page.Next("docker run") + page.Next("Coordination__Broker") + page.Next("coordination host"));
         var loop = program[
             program.IndexOf("while (", StringComparison.Ordinal)..program.IndexOf("Refund refund", StringComparison.Ordinal)
         ];
@@ -282,7 +371,8 @@ public sealed partial class The_first_pages : IAsyncDisposable
                 ["PATH"] = $"{home}/.dotnet/tools:{Environment.GetEnvironmentVariable("PATH")}",
                 ["NUGET_PACKAGES"] = $"{home}/.nuget/packages",
                 ["NUGET_FALLBACK_PACKAGES"] = Environment.GetEnvironmentVariable("NUGET_PACKAGES") ?? $"{users}/.nuget/packages",
-            }
+            },
+            shell
         );
         terminals.Add(terminal);
         return terminal;

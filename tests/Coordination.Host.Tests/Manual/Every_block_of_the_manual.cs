@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using System.Text.RegularExpressions;
 using Coordination.Testing;
 
@@ -16,6 +17,15 @@ public sealed partial class Every_block_of_the_manual
         ManualBlock.LongSession,
         ManualBlock.SdkCommands,
         ManualBlock.YourCommands,
+        ManualBlock.PowerShell,
+    ];
+
+    private static readonly string[] Tutorials =
+    [
+        "README.md",
+        "docs/start/first-agent.md",
+        "docs/guides/python.md",
+        "docs/guides/typescript.md",
     ];
 
     // What these show is held against the product by tests of their pages, or is no code.
@@ -66,7 +76,7 @@ public sealed partial class Every_block_of_the_manual
 
         ManualBlock
             .All.Where(block => block.Mark is ManualBlock.LongCommands or ManualBlock.LongSession)
-            .Where(block => !tests.Contains($"new PageInHand(\"{block.Page}\")", StringComparison.Ordinal))
+            .Where(block => !tests.Contains($"new PageInHand(\"{block.Page}\"", StringComparison.Ordinal))
             .Select(block => $"{block.Place} is typed by no test")
             .ShouldBeEmpty();
     }
@@ -81,6 +91,45 @@ public sealed partial class Every_block_of_the_manual
         ManualBlock
             .All.Where(block => block.Mark == ManualBlock.SdkCommands && !tests.Contains($"\"{block.Page}\"", StringComparison.Ordinal))
             .Select(block => $"{block.Place} is typed by no test")
+            .ShouldBeEmpty();
+    }
+
+    /// <summary>An interactive zsh passes a comment to the command as arguments.</summary>
+    [Fact]
+    public void Of_commands_has_no_comment() =>
+        ManualBlock
+            .All.Concat(Readmes("samples", "sdks", "src", "bench", "tests"))
+            .Concat(ManualBlock.Of("CONTRIBUTING.md"))
+            .Where(block => IsForShell(block) && Comment().IsMatch(Quoted().Replace(block.Text, "_")))
+            .Select(block => $"{block.Place} has a comment: move it into the text")
+            .ShouldBeEmpty();
+
+    /// <summary>The tests run PowerShell 7 on Linux, which has <c>&amp;&amp;</c> and <c>curl</c> and expands patterns. Windows PowerShell does not.</summary>
+    [Fact]
+    public void Of_a_tutorial_or_a_new_project_suits_Windows_PowerShell() =>
+        Tutorials
+            .SelectMany(ManualBlock.Of)
+            .Concat(Readmes("src/Coordination.Host/Projects"))
+            .Where(IsForShell)
+            .Select(block => (block.Place, Found: NotOnWindows().Match(Quoted().Replace(block.For(ShellKind.PowerShell), "_"))))
+            .Where(block => block.Found.Success)
+            .Select(block => $"{block.Place} has '{block.Found.Value}': avoid it, or add a form for PowerShell")
+            .ShouldBeEmpty();
+
+    [Fact]
+    public void For_PowerShell_says_so_and_follows_commands_that_a_test_types_there()
+    {
+        var forms = Tutorials
+            .Append("docs/operating/packages.md")
+            .SelectMany(ManualBlock.Of)
+            .Where(IsForShell)
+            .Select(block => block.PowerShellForm)
+            .ToList();
+
+        ManualBlock
+            .All.Where(block => block.Mark == ManualBlock.PowerShell)
+            .Where(block => !forms.Contains(block.Text) || !block.Text.StartsWith("# PowerShell\n", StringComparison.Ordinal))
+            .Select(block => block.Place)
             .ShouldBeEmpty();
     }
 
@@ -120,6 +169,34 @@ public sealed partial class Every_block_of_the_manual
                 .Select(file => Bare(File.ReadAllText(file)))
         )
     );
+
+    private static bool IsForShell(ManualBlock block) => block.Mark.Split(' ')[0] is "" or "sh" or "bash" or "console";
+
+    private static IEnumerable<ManualBlock> Readmes(params string[] folders) =>
+        folders
+            .SelectMany(folder => new FileSystemEnumerable<string>(
+                Path.Combine(ManualBlock.Root, folder),
+                (ref entry) => entry.ToFullPath(),
+                new() { RecurseSubdirectories = true }
+            )
+            {
+                ShouldIncludePredicate = (ref entry) => entry.FileName.StartsWith("README.md"),
+                ShouldRecursePredicate = (ref entry) => entry.FileName is not "node_modules",
+            })
+            .SelectMany(file => ManualBlock.Of(Path.GetRelativePath(ManualBlock.Root, file)));
+
+    [GeneratedRegex("'[^'\n]*'|\"[^\"\n]*\"", RegexOptions.None, matchTimeoutMilliseconds: 1_000)]
+    private static partial Regex Quoted();
+
+    [GeneratedRegex(@"(^|\s)#", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1_000)]
+    private static partial Regex Comment();
+
+    [GeneratedRegex(
+        @"&&|\|\||[<*]|>>|\\$|^(export |curl |python3 |\. |\w+=)",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 1_000
+    )]
+    private static partial Regex NotOnWindows();
 
     /// <summary>Code without what a formatter changes.</summary>
     private static string Bare(string code) => LastComma().Replace(Blank().Replace(code, ""), "");

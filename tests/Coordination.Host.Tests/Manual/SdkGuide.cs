@@ -8,7 +8,8 @@ namespace Coordination.Host.Tests.Manual;
 /// <param name="page">The guide, from the repository's root.</param>
 /// <param name="runtime">The language's interpreter, whose folder goes on the path.</param>
 /// <param name="variables">Further variables of each terminal.</param>
-internal sealed class SdkGuide(string page, string runtime, Dictionary<string, string> variables) : IDisposable
+/// <param name="shell">The reader's shell.</param>
+internal sealed class SdkGuide(string page, string runtime, Dictionary<string, string> variables, ShellKind shell) : IDisposable
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
 
@@ -23,7 +24,7 @@ internal sealed class SdkGuide(string page, string runtime, Dictionary<string, s
 
     private string Folder => Path.Combine(root.FullName, "shop");
 
-    public static Task<string> TypeAsync(Terminal terminal, string block) => terminal.TypeAsync(block + "\necho\n", MaxWait, Cancel);
+    public static Task<string> TypeAsync(Terminal terminal, string block) => terminal.TypeAsync(block + "\necho ''\n", MaxWait, Cancel);
 
     public void Dispose() => root.Delete(recursive: true);
 
@@ -34,16 +35,26 @@ internal sealed class SdkGuide(string page, string runtime, Dictionary<string, s
         block.Text.ShouldContain(containing, Case.Sensitive, $"{block.Place} is new: type it in this test");
         return places
             .Prepend((Written: ":5080/", Typed: $":{port}/"))
-            .Aggregate(block.Text, (text, place) => text.Replace(place.Written, place.Typed, StringComparison.Ordinal));
+            .Aggregate(block.For(shell), (text, place) => text.Replace(place.Written, place.Typed, StringComparison.Ordinal));
     }
 
-    public Terminal Open() =>
+    public Terminal Open() => Open(shell);
+
+    /// <summary>Runs commands of the test itself, in bash.</summary>
+    public async Task RunAsync(string commands)
+    {
+        using var bash = Open(ShellKind.Bash);
+        await TypeAsync(bash, commands);
+    }
+
+    private Terminal Open(ShellKind kind) =>
         new(
             Directory.CreateDirectory(Folder).FullName,
             new Dictionary<string, string>(variables, StringComparer.Ordinal)
             {
                 ["PATH"] = $"{AppContext.BaseDirectory}:{Path.GetDirectoryName(runtime)}:{Environment.GetEnvironmentVariable("PATH")}",
-            }
+            },
+            kind
         );
 
     /// <summary>Writes the page's files, and runs its agent. Each terminal for <c>dev</c> begins with <paramref name="activation"/>.</summary>
@@ -93,7 +104,7 @@ internal sealed class SdkGuide(string page, string runtime, Dictionary<string, s
         string OnFreePort(string text) => text.Replace("8089", $"{standInPort}", StringComparison.Ordinal);
         await File.WriteAllTextAsync(Path.Combine(Folder, standIn.FileName!), OnFreePort(standIn.Text), Cancel);
         using var model = Open();
-        model.Leave($"'{runtime}' {standIn.FileName}");
+        model.Leave($"{Path.GetFileName(runtime)} {standIn.FileName}");
 
         using (await StartAsync(OnFreePort(dev)))
             (await TypeAsync(terminal, submit)).ShouldContain("We are sorry.");

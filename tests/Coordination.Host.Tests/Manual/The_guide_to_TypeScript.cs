@@ -6,8 +6,8 @@ namespace Coordination.Host.Tests.Manual;
 [Trait("needs", "model-server"), Trait("long", "models")]
 public sealed class The_guide_to_TypeScript
 {
-    [Fact]
-    public async Task Leads_to_an_agent_that_asks_a_real_model_once_and_pays_once_although_it_is_killed()
+    [Theory, InlineData(ShellKind.Bash), InlineData(ShellKind.Zsh), InlineData(ShellKind.PowerShell)]
+    public async Task Leads_to_an_agent_that_asks_a_real_model_once_and_pays_once_although_it_is_killed(ShellKind shell)
     {
         using var guide = new SdkGuide(
             "docs/guides/typescript.md",
@@ -17,14 +17,12 @@ public sealed class The_guide_to_TypeScript
                 ["NO_COLOR"] = "1",
                 ["npm_config_audit"] = "false",
                 ["npm_config_prefer_offline"] = "true",
-            }
+            },
+            shell
         );
         using var terminal = guide.Open();
         // `npm ci` deletes node_modules, which other tests use in the real clone.
-        await SdkGuide.TypeAsync(
-            terminal,
-            $"tar -c -C '{ManualBlock.Root}' --exclude node_modules --exclude dist sdks/typescript | tar -x -C .."
-        );
+        await guide.RunAsync($"tar -c -C '{ManualBlock.Root}' --exclude node_modules --exclude dist sdks/typescript | tar -x -C ..");
         await SdkGuide.TypeAsync(terminal, guide.Next("npm pack", ("CLONE/", "../")));
 
         await guide.ShouldAskOnceAndPayOnceAsync(terminal);
@@ -32,8 +30,7 @@ public sealed class The_guide_to_TypeScript
         (await SdkGuide.TypeAsync(terminal, guide.Next("vitest"))).ShouldContain("1 passed");
         guide.Untyped.ShouldBeEmpty();
         // Neither Node.js nor Vitest checks types.
-        await SdkGuide.TypeAsync(
-            terminal,
+        await guide.RunAsync(
             "../sdks/typescript/node_modules/.bin/tsc --noEmit --strict --skipLibCheck --module nodenext --allowImportingTsExtensions "
                 + "--typeRoots ../sdks/typescript/node_modules/@types --types node agent.test.ts"
         );
