@@ -15,7 +15,7 @@ export function programBuild(entry: string | undefined = process.argv[1]): strin
   // `node main` names no file.
   const main = unlessUnreadable(() => realpathSync(entry)) ?? entry
   const files = new Set([main, ...codeFilesIn(packageOf(dirname(main)) ?? dirname(main))])
-  const digests = [...files].flatMap(file => unlessUnreadable(() => digestOf(readFileSync(file))) ?? [])
+  const digests = [...files].flatMap(file => unlessUnreadable(() => digestOf(codeOf(file))) ?? [])
   return digests.length > 0 ? `code-${digestOf(digests.toSorted().join('')).slice(0, 12)}` : undefined
 }
 
@@ -37,6 +37,11 @@ function* codeFilesIn(root: string): Generator<string> {
       else if (entry.isFile() && CODE.test(entry.name)) yield join(folder, entry.name)
     }
   }
+}
+
+/** Git may check the same code out with either line end. */
+function codeOf(file: string): Buffer {
+  return Buffer.from(readFileSync(file, 'latin1').replaceAll('\r\n', '\n'), 'latin1')
 }
 
 function digestOf(content: string | Buffer): string {

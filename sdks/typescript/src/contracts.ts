@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readText } from './files.ts'
 import type { JsonObject } from './json.ts'
 import type { Schema } from './schema.ts'
 
@@ -27,7 +27,7 @@ export function contract<In = unknown, Out = unknown, Given = In>(
 }
 
 function readJson(path: string | URL): ReturnType<typeof JSON.parse> {
-  const text = readFileSync(path, 'utf8').replace(/^\uFEFF/, '')
+  const text = readText(path)
   try {
     return JSON.parse(text)
   } catch (cause) {

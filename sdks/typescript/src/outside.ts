@@ -2,9 +2,9 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { randomUUID } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import type { EffectCall } from './effects.ts'
 import { CoordinationError } from './errors.ts'
+import { readText } from './files.ts'
 import { isGenerator, lastValueOf } from './results.ts'
 import { activeScope } from './scope.ts'
 import type { ToolOptions } from './tools.ts'
@@ -60,7 +60,7 @@ export async function fetchDirectly(backend: string, input: string | URL | Reque
   const api = headers.has('anthropic-version') ? 'anthropic' : 'openai'
   const variable = (setting: string) => `COORDINATION_MODEL_${backend.toUpperCase()}_${setting}`
   const setting = (name: string) => process.env[variable(name)]?.trim() || undefined
-  const secret = (name: string) => setting(name) ?? (setting(`${name}_FILE`) && readFileSync(setting(`${name}_FILE`)!, 'utf8').trim())
+  const secret = (name: string) => setting(name) ?? (setting(`${name}_FILE`) && readText(setting(`${name}_FILE`)!).trim())
   const usual = (name: string) => process.env[`${PROVIDERS[api].prefix}_${name}`]?.trim() || undefined
 
   // A backend of another name may be a private server, so neither its prompts nor a provider's key go astray.

@@ -1,8 +1,7 @@
-import { readFileSync } from 'node:fs'
-
 import { programBuild } from './build.ts'
 import { HOW_TO_GET_THE_COMMAND } from './command.ts'
 import { GatewayError } from './errors.ts'
+import { readText } from './files.ts'
 import { startWatchdog } from './watchdog.ts'
 import { Worker, type Backend, type Served } from './worker.ts'
 
@@ -13,7 +12,7 @@ export interface ServeOptions {
 }
 
 /**
- * Executes the steps of agents and voters until the gateway stops. SIGTERM and SIGINT ask the gateway to drain.
+ * Executes the steps of agents and voters until the gateway stops. SIGTERM, SIGINT and Ctrl+Break ask the gateway to drain.
  *
  * If the gateway dies, the process exits at once with code 1. If there is no gateway, or it refuses the agents, the
  * process exits with code 2.
@@ -37,12 +36,12 @@ export async function serve(agents: readonly Served[], options: ServeOptions = {
     throw error
   }
   const drain = () => worker.send({ type: 'drain' })
-  process.on('SIGTERM', drain).on('SIGINT', drain)
+  process.on('SIGTERM', drain).on('SIGINT', drain).on('SIGBREAK', drain)
   const mayStartThreads = process.permission?.has('worker') ?? true
   const stopWatchdog = worker.exitAfterMs && mayStartThreads ? startWatchdog(worker.exitAfterMs) : undefined
   await worker.ended
   stopWatchdog?.()
-  process.off('SIGTERM', drain).off('SIGINT', drain)
+  process.off('SIGTERM', drain).off('SIGINT', drain).off('SIGBREAK', drain)
   // An agent's timer or connection pool would keep the process alive. The delay is for the code that follows `serve`.
   setTimeout(() => process.exit(), 2000).unref()
 }
@@ -55,7 +54,7 @@ function exit(code: number, message: string): never {
 function tokenInFile(): string | undefined {
   const file = process.env.COORDINATION_GATEWAY_TOKEN_FILE
   try {
-    return file ? readFileSync(file, 'utf8').trim() : undefined
+    return file ? readText(file).trim() : undefined
   } catch (error) {
     return exit(2, `COORDINATION_GATEWAY_TOKEN_FILE cannot be read: ${String(error)}`)
   }

@@ -33,6 +33,7 @@ export class TestGateway {
   readonly #worker: Worker
   readonly #process: ChildProcessByStdio<null, Readable, null>
   readonly #exited: Promise<unknown>
+  #isConnected = false
 
   constructor(agents: readonly Served[], defaults: string | undefined, timeoutMs: number, mcp?: string) {
     this.#timeoutMs = timeoutMs
@@ -50,6 +51,7 @@ export class TestGateway {
 
   async connect(): Promise<void> {
     await this.#worker.connect(await this.#inTime(this.#address()), this.#token)
+    this.#isConnected = true
   }
 
   /** Sends one operation, and returns the gateway's answer. */
@@ -65,9 +67,11 @@ export class TestGateway {
     )
   }
 
-  /** Waits for the gateway's exit. After SIGTERM too, it deletes its database. */
+  /** Waits for the gateway's exit. If it has not been stopped, it still deletes its database. */
   async close(hasStopped: boolean): Promise<void> {
-    if (!hasStopped) this.#process.kill()
+    // On Windows, every signal kills. A gateway also ends with its connection, before which it has no database.
+    if (!hasStopped && process.platform === 'win32' && this.#isConnected) this.#worker.close()
+    else if (!hasStopped) this.#process.kill()
     const timer = setTimeout(() => this.#process.kill('SIGKILL'), EXIT_MS)
     await this.#exited
     clearTimeout(timer)

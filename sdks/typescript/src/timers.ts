@@ -8,7 +8,8 @@ const LONG_TIMER_MS = 1000
 /** A timer near the longest one that Node.js has stands for no limit, as in a model's client with the options of `ctx.model`. */
 const ENDLESS_TIMER_MS = 2 ** 31 - 3_600_000
 const STACK_FRAMES = 24
-const OWN_FOLDER = import.meta.dirname
+/** A stack names a module by its URL, or by its path after a source map. They differ on Windows, and in a folder with a space. */
+const OWN_FOLDERS = [import.meta.dirname, import.meta.url?.replace(/^file:\/\/|[^/]*$/g, '')]
 const PROMISED = 'node:timers/promises'
 const EXECUTOR = /new Promise \(<anonymous>\)\n(.*)/
 
@@ -222,6 +223,6 @@ function stackHere(): string {
 /** Returns the first frame of the application, or else of a library. */
 function placeIn(stack: string): string {
   const places = stack.split('\n').flatMap(frame => /(?:\(|at )(?:file:\/\/)?([^()]+:\d+):\d+\)?$/.exec(frame)?.[1] ?? [])
-  const foreign = places.filter(place => !place.includes('node:') && !place.includes(OWN_FOLDER))
+  const foreign = places.filter(place => !place.includes('node:') && !OWN_FOLDERS.some(folder => place.includes(folder)))
   return foreign.find(place => !place.includes('node_modules')) ?? foreign[0] ?? 'an unknown place'
 }

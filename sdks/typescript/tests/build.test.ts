@@ -31,6 +31,10 @@ test('it changes with any code of the package, and not with the folder, data or 
   expect(programBuild(deploy({ 'lib/rules.ts': '6' }))).not.toBe(first)
 })
 
+test('it does not depend on line ends', () => {
+  expect(programBuild(deploy({ 'lib/rules.ts': '5\r\n' }))).toBe(programBuild(deploy({ 'lib/rules.ts': '5\n' })))
+})
+
 test.each(['', 'shop:1.4'])('the hello has the stated build "%s", or else the digest', async stated => {
   const gateway = createServer().listen(0, '127.0.0.1')
   onTestFinished(() => void gateway.close())

@@ -28,8 +28,9 @@ test('a missing command says how to get it', () => {
 test('the command is found in a folder that the variable names', () => {
   const folder = mkdtempSync(join(tmpdir(), 'command-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  writeFileSync(join(folder, 'coordination'), '', { mode: 0o755 })
+  const command = join(folder, process.platform === 'win32' ? 'coordination.exe' : 'coordination')
+  writeFileSync(command, '', { mode: 0o755 })
   vi.stubEnv('COORDINATION_BIN', folder)
 
-  expect(findCommand()).toBe(join(folder, 'coordination'))
+  expect(findCommand()).toBe(command)
 })

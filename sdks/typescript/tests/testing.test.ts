@@ -1,9 +1,13 @@
 // The test host, as a user's tests use it. Each host is a process, so one test covers several operations.
 
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import OpenAI from 'openai'
 import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
 import { agent, GatewayError } from '../src/index.ts'
+import { TestGateway } from '../src/test-gateway.ts'
 import { type Reply, TestHost, TestHostError } from '../src/testing.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
@@ -126,4 +130,19 @@ test('a script has embeddings, counts and errors', async () => {
   await using host = await TestHost.start([searcher], { defaults: '0.7', models: { main } })
 
   expect(await host.runToEnd(await host.submit(searcher, {}))).toEqual([[0.5, 2], 12, 'too_long'])
+})
+
+test('a gateway that was not stopped leaves no database', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'host-'))
+  vi.stubEnv(process.platform === 'win32' ? 'TMP' : 'TMPDIR', folder)
+  onTestFinished(() => (vi.unstubAllEnvs(), rmSync(folder, { recursive: true })))
+  const databases = () => readdirSync(folder).filter(name => name.startsWith('coordination-'))
+  const gateway = new TestGateway([support], undefined, 60_000)
+  await gateway.connect()
+  await gateway.ask('start', { timeoutMs: 60_000 })
+  const before = databases()
+
+  await gateway.close(false)
+
+  expect([before.length, databases()]).toEqual([1, []])
 })
