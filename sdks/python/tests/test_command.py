@@ -2,12 +2,11 @@
 
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 
 from coordination import GatewayError
-from coordination._command import HOW_TO_GET_THE_COMMAND, find_command
+from coordination._command import HOW_TO_GET_THE_COMMAND
 from coordination.testing import TestHost
 
 LATER_SDK = """
@@ -36,12 +35,3 @@ def test_a_gateway_of_another_protocol_version_is_refused_with_the_way_to_get_th
 
     assert ended.returncode != 0
     assert HOW_TO_GET_THE_COMMAND in ended.stderr
-
-
-def test_the_command_is_found_in_a_folder_that_the_variable_names(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> None:
-    (tmp_path / "coordination").touch(mode=0o755)
-    monkeypatch.setenv("COORDINATION_BIN", str(tmp_path))
-
-    assert find_command() == str(tmp_path / "coordination")

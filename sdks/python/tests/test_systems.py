@@ -1,26 +1,48 @@
 """What must hold on Linux, macOS and Windows. It needs no fixture of conftest.py, so `--noconftest` runs it too."""
 
 import asyncio
+import json
 import os
 import signal
 import socket
+import subprocess
 import sys
 import threading
 from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import ExitStack
+from pathlib import Path
 from subprocess import PIPE
 from typing import Any
 
 import httpx
 import pytest
+from pydantic import BaseModel
 from scripted_gateway import ScriptedGateway, play
 
-from coordination import Context, agent
+from coordination import Context, EffectFailure, _thrown, _values, agent
+from coordination._command import find_command
 from coordination._loop import ActivationLoop
 from coordination._windows import WindowsLoop
+from coordination.testing import TestHost
 
 ECHO = "import shutil, sys; shutil.copyfileobj(sys.stdin.buffer, sys.stdout.buffer); sys.exit(3)"
 WAIT = "import sys; sys.stdin.read()"
+PROGRAM = """
+import concurrent.futures, contextlib, multiprocessing, os
+from coordination import serve
+
+@contextlib.asynccontextmanager
+async def lifespan():
+    if os.environ.get("SPAWNS") and __name__ == "__main__":
+        with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as pool:
+            print("result", pool.submit(abs, -2).result(), flush=True)
+    if text := os.environ.get("PRINTS"):
+        print(text, flush=True)
+    yield
+
+{before}
+serve([], lifespan=lifespan)
+"""
 
 on_each_loop = pytest.mark.parametrize("loop", [ActivationLoop, WindowsLoop])
 
@@ -47,6 +69,24 @@ def end_of_effect(function: Callable[[], Awaitable[object]]) -> Any:
 
     play(act, script)
     return ends[0]
+
+
+def start_program(folder: Path, before: str = "", newline: str = "\n", **variables: str) -> tuple[Any, bytes]:
+    """Return the first hello that the gateway gets, and the program's output."""
+    (folder / "agent.py").write_text(PROGRAM.format(before=before), newline=newline)
+    with socket.create_server(("127.0.0.1", 0)) as gateway:
+        gateway.settimeout(30)
+        settings = {
+            "COORDINATION_GATEWAY": f"127.0.0.1:{gateway.getsockname()[1]}",
+            "COORDINATION_GATEWAY_TOKEN": "token",
+            "PYTHONPATH": str(Path(__file__).parents[1] / "src"),
+            "PYTHONIOENCODING": "",
+        }
+        command = [sys.executable, str(folder / "agent.py")]
+        with subprocess.Popen(command, env=os.environ | settings | variables, stdout=PIPE) as program:
+            with gateway.accept()[0] as connection, connection.makefile("rb") as lines:
+                hello = json.loads(lines.readline())
+            return hello, program.communicate()[0]
 
 
 async def serve_http() -> asyncio.Server:
@@ -178,3 +218,103 @@ def test_a_signal_wakes_a_loop_that_waits() -> None:
             signal.signal(signal.SIGINT, previous)
 
     run(ActivationLoop if sys.platform == "win32" else WindowsLoop, wait())
+
+
+def test_a_spawned_process_that_imports_the_main_file_does_not_serve(tmp_path: Path) -> None:
+    _, output = start_program(tmp_path, SPAWNS="1")
+
+    assert output.strip() == b"result 2"
+
+
+def test_a_program_prints_utf8_whatever_the_code_page(tmp_path: Path) -> None:
+    code_page = "import sys; sys.stdout.reconfigure(encoding='cp1252')"
+
+    _, output = start_program(tmp_path, code_page, PRINTS="Müller €")
+
+    assert output.strip() == "Müller €".encode()
+
+
+def test_the_build_does_not_depend_on_line_ends(tmp_path: Path) -> None:
+    first, second = (start_program(tmp_path, newline=end)[0]["build"] for end in ("\n", "\r\n"))
+
+    assert first == second
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be"])
+def test_a_token_file_of_powershell_is_read(encoding: str, tmp_path: Path) -> None:
+    file = tmp_path / "token"
+    file.write_bytes("\ufeffsecret\r\n".encode(encoding))
+
+    hello, _ = start_program(tmp_path, COORDINATION_GATEWAY_TOKEN="", COORDINATION_GATEWAY_TOKEN_FILE=str(file))
+
+    assert hello["token"] == "secret"
+
+
+@pytest.mark.parametrize("name", ["pathlib:PosixPath", "pathlib._local:PosixPath", "pathlib:WindowsPath"])
+def test_a_recorded_path_is_the_same_on_every_system(name: str) -> None:
+    path = Path("reports", "may.pdf")
+
+    assert _values.record(path) == {"$python": "pathlib:PosixPath", "json": "reports/may.pdf"}
+    assert _values.restore({"$python": name, "json": "reports/may.pdf"}) == path
+
+
+class Upload(BaseModel):
+    file: Path
+    sizes: dict[Path, int]
+    others: set[Path]
+    text: str
+
+
+@pytest.mark.parametrize(("defaults", "separator"), [({}, "/"), ({"defaults": "0.6"}, os.sep)])
+def test_a_path_in_arguments_has_forward_slashes_from_the_defaults_07_on(defaults: Any, separator: str) -> None:
+    path, written = Path("a", "b"), f"a{separator}b"
+
+    @agent("upload.v1")
+    async def upload(input: dict[str, str], ctx: Context) -> None:
+        arguments = Upload(file=path, sizes={path: 1}, others={path}, text="a\\b")
+        await ctx.effect("upload", "keyed", arguments, lambda key: asyncio.sleep(0))
+
+    async def script(gateway: ScriptedGateway) -> None:
+        [request] = await gateway.start({}, **defaults)
+        assert request["args"] == {"file": written, "sizes": {written: 1}, "others": [written], "text": "a\\b"}
+
+    play(upload, script)
+
+
+def test_a_recorded_error_keeps_its_windows_code() -> None:
+    error: Any = PermissionError(13, "The file is in use", "report.pdf")
+    error.winerror = 32
+
+    restored: Any = _thrown.restore(_thrown.describe(error), EffectFailure("failed", None, tool="delete"))
+
+    assert (restored.winerror, restored.errno, restored.filename) == (32, 13, "report.pdf")
+
+
+@pytest.mark.parametrize("name", ["bin", "bin/coordination"])
+def test_the_command_is_found_without_its_extension_and_not_in_the_current_folder(
+    name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    command = tmp_path / "bin" / ("coordination.exe" if sys.platform == "win32" else "coordination")
+    command.parent.mkdir()
+    for file in (command, tmp_path / command.name):
+        file.touch(mode=0o755)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("COORDINATION_BIN", str(tmp_path / name))
+
+    assert Path(find_command()).samefile(command)
+
+
+def test_a_failed_test_leaves_no_database(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    built = Path(__file__).parents[3] / "artifacts/bin/Coordination.Host/debug"
+    monkeypatch.setenv("COORDINATION_BIN", os.environ.get("COORDINATION_BIN") or str(built))
+    monkeypatch.setenv("TMP" if sys.platform == "win32" else "TMPDIR", str(tmp_path))
+
+    @agent("echo.v1")
+    async def echo(input: dict[str, str], ctx: Context) -> None:
+        pass
+
+    with pytest.raises(KeyError), TestHost([echo]):
+        assert list(tmp_path.glob("coordination-*"))
+        raise KeyError
+
+    assert not list(tmp_path.glob("coordination-*"))

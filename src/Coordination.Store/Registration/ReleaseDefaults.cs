@@ -102,6 +102,7 @@ internal sealed record ReleaseDefaults(string Release)
             RecordsVerdicts = true,
             TracesTimers = true,
             RefusesThreadsInTimeouts = true,
+            WritesPortablePaths = true,
         };
 
     public static IReadOnlyList<ReleaseDefaults> All { get; } = [Original, Release06, Newest];
@@ -120,6 +121,7 @@ internal sealed record ReleaseDefaults(string Release)
             ("tracesTimers", TracesTimers),
             ("watchesRaces", WatchesRaces),
             ("refusesThreadsInTimeouts", RefusesThreadsInTimeouts),
+            ("writesPortablePaths", WritesPortablePaths),
         }
         where behavior.IsOn
         select behavior.Name;
@@ -271,6 +273,9 @@ internal sealed record ReleaseDefaults(string Release)
 
     /// <summary>Whether a Python step fails if its own code starts a thread job inside a durable time limit, which could not end it.</summary>
     public bool RefusesThreadsInTimeouts { get; private init; }
+
+    /// <summary>Whether a Python step on Windows writes paths with forward slashes, as it does on other systems.</summary>
+    public bool WritesPortablePaths { get; private init; }
 
     /// <summary>
     /// Whether a model's tool without a scope is told apart by its arguments or its approvals, or else fails the step. Otherwise a step has one effect of

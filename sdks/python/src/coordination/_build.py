@@ -18,5 +18,6 @@ def program_build() -> str | None:
         # A library may put any object into sys.modules, and a label must not keep the program from starting.
         with suppress(Exception):
             if is_own(name) and (file := module.__file__):
-                digests.add(hashlib.sha256(Path(file).read_bytes()).digest())
+                # Git may check the same code out with either line end.
+                digests.add(hashlib.sha256(Path(file).read_bytes().replace(b"\r\n", b"\n")).digest())
     return f"code-{hashlib.sha256(b''.join(sorted(digests))).hexdigest()[:12]}" if digests else None

@@ -2,6 +2,7 @@
 
 import os
 import shutil
+import sys
 
 from ._version import __version__
 from .errors import GatewayError
@@ -15,7 +16,9 @@ HOW_TO_GET_THE_COMMAND = (
 
 def find_command() -> str:
     name = os.environ.get("COORDINATION_BIN") or "coordination"
-    folder = os.environ.get("COORDINATION_BIN", "")
-    if (path := shutil.which(name) or shutil.which("coordination", path=folder)) is None:
+    names = [name, os.path.join(name, "coordination")] if os.environ.get("COORDINATION_BIN") else [name]
+    # Before Python 3.12, `which` adds no extension to a path.
+    extensions = (".exe", "") if sys.platform == "win32" else ("",)
+    if (path := next(filter(None, (shutil.which(one + end) for one in names for end in extensions)), None)) is None:
         raise GatewayError(f"The command '{name}' was not found. {HOW_TO_GET_THE_COMMAND}")
     return path

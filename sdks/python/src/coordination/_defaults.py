@@ -18,6 +18,7 @@ Behavior = Literal[
     "restoresToolContexts",
     "refusesThreadsInTimeouts",
     "watchesRaces",
+    "writesPortablePaths",
 ]
 
 # A gateway of release 0.6 sends only the name of a step's defaults.

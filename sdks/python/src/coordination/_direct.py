@@ -4,9 +4,9 @@ import json
 import os
 import re
 from contextlib import closing
-from pathlib import Path
 from typing import Any
 
+from ._files import read_text
 from ._json import JsonObject
 from .errors import CoordinationError
 
@@ -76,7 +76,7 @@ def _redirected(http: Any, request: Any, backend: str) -> Any:
     def setting(name: str) -> str:
         variable = f"{prefix}_{name}"
         file = os.environ.get(f"{variable}_FILE") if name in ("KEY", "HEADERS") else None
-        return (Path(file).read_text(encoding="utf-8-sig") if file else os.environ.get(variable, "")).strip()
+        return (read_text(file) if file else os.environ.get(variable, "")).strip()
 
     prefix = f"COORDINATION_MODEL_{re.sub('[^A-Z0-9]', '_', backend.upper())}"
     url, key = setting("URL"), setting("KEY")

@@ -2,6 +2,7 @@
 
 import os
 import signal
+import sys
 import threading
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -12,7 +13,7 @@ from ._worker import Worker
 
 def detach_forks(worker: Worker, drain: Callable[..., None], handlers: Mapping[signal.Signals, Any]) -> None:
     """Give each fork the original `handlers` in place of `drain`, and no connection to the gateway."""
-    if not hasattr(os, "register_at_fork"):
+    if sys.platform == "win32":
         return
     forking = threading.local()
     is_detached = False

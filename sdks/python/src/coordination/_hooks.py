@@ -37,7 +37,7 @@ def install() -> None:
     ):
         setattr(owner, name, _watched(getattr(owner, name)))
     if hasattr(socket.socket, "sendmsg"):
-        socket.socket.sendmsg = _watched_parts(socket.socket.sendmsg)  # type: ignore[method-assign]
+        socket.socket.sendmsg = _watched_parts(socket.socket.sendmsg)  # type: ignore[method-assign, unused-ignore]
     os.urandom = _noting_ids(os.urandom)
     logging.Logger.handle = _unless_replayed(logging.Logger.handle)  # type: ignore[method-assign]
 

@@ -1,9 +1,13 @@
 """Converts between Python values and the JSON that crosses the connection."""
 
 import json
+from collections import deque
 from collections.abc import Callable
+from contextlib import suppress
+from contextvars import ContextVar
 from datetime import timedelta
 from functools import lru_cache
+from pathlib import Path
 from typing import Any, Literal, TypeAlias, get_type_hints
 
 from pydantic import ConfigDict, TypeAdapter, ValidationError
@@ -14,6 +18,9 @@ Duration: TypeAlias = timedelta | float
 """A number counts seconds."""
 
 MAX_REQUEST_BYTES = 48 * 1024 * 1024
+
+REWRITES_PATHS: ContextVar[bool] = ContextVar("coordination.rewrites_paths", default=False)
+"""Whether `dump` replaces the system's separator in paths, so that a step is the same on every system."""
 
 # By default, Pydantic would silently write NaN as null. This way `encode` refuses it.
 _ANY: TypeAdapter[Any] = TypeAdapter(Any, config=ConfigDict(ser_json_inf_nan="constants"))
@@ -34,7 +41,25 @@ def adapter(kind: Any) -> TypeAdapter[Any]:
 def dump(
     value: object, kind: Any = Any, *, mode: Literal["json", "python"] = "json", exclude_defaults: bool = False
 ) -> Json:
-    return adapter(kind).dump_python(value, mode=mode, by_alias=True, exclude_defaults=exclude_defaults)
+    written = adapter(kind).dump_python(value, mode=mode, by_alias=True, exclude_defaults=exclude_defaults)
+    if mode == "json" and REWRITES_PATHS.get() and "\\\\" in repr(written):
+        # Pydantic cannot build a set of the dictionaries that it makes of frozen models.
+        with suppress(TypeError):
+            return _with_slashes(dump(value, kind, mode="python", exclude_defaults=exclude_defaults), written)
+    return written
+
+
+def _with_slashes(value: Any, written: Json) -> Json:
+    if isinstance(value, Path) and written == str(value):
+        return value.as_posix()
+    if isinstance(value, set | frozenset) and isinstance(written, list):
+        paths = {str(one): one.as_posix() for one in value if isinstance(one, Path)}
+        return [paths.get(item, item) if isinstance(item, str) else item for item in written]
+    if isinstance(value, dict) and isinstance(written, dict) and len(value) == len(written):
+        return dict(map(_with_slashes, value.items(), map(list, written.items())))
+    if isinstance(value, list | tuple | deque) and isinstance(written, list) and len(value) == len(written):
+        return list(map(_with_slashes, value, written))
+    return written
 
 
 def load(value: Json, kind: Any) -> Any:

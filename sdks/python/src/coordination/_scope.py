@@ -3,6 +3,7 @@
 import asyncio
 import hashlib
 import inspect
+import os
 import threading
 from collections.abc import Awaitable, Callable, Mapping
 from contextvars import Context, ContextVar, copy_context
@@ -13,7 +14,7 @@ from weakref import WeakKeyDictionary, WeakSet
 from . import _defaults, _failures
 from ._activation import Activity
 from ._hazards import Hazards
-from ._json import MAX_REQUEST_BYTES, Json, JsonObject, RequestTooLarge, encode
+from ._json import MAX_REQUEST_BYTES, REWRITES_PATHS, Json, JsonObject, RequestTooLarge, encode
 from ._unrecorded import UnrecordedWork
 from ._values import Unrecordable
 from .errors import CoordinationError, PermanentFailure
@@ -229,6 +230,7 @@ class Scope:
         context.run(SCOPE.set, self)
         context.run(AFTER.set, 0)
         context.run(TIME_LIMITS.set, ())
+        context.run(REWRITES_PATHS.set, os.sep != "/" and self.has("writesPortablePaths"))
         self._in_activation = True
         self._main = asyncio.get_running_loop().create_task(_awaiting(code), context=context)
         self._main.add_done_callback(self._return, context=context)

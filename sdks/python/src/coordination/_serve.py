@@ -1,16 +1,18 @@
 """The life of a program under a gateway."""
 
 import asyncio
+import io
 import os
 import signal
 import sys
+import traceback
 from collections.abc import Callable, Iterable
 from contextlib import AbstractAsyncContextManager, nullcontext, suppress
-from pathlib import Path
 from typing import Any, NoReturn, TypeAlias
 
 from ._build import program_build
 from ._command import HOW_TO_GET_THE_COMMAND
+from ._files import read_text
 from ._forks import detach_forks
 from ._loop import ActivationLoop
 from ._watchdog import Watchdog
@@ -19,6 +21,8 @@ from .backends import Backend
 from .errors import GatewayError
 
 Lifespan: TypeAlias = Callable[[], AbstractAsyncContextManager[object]]
+
+_DRAINING_SIGNALS = [getattr(signal, name) for name in ("SIGTERM", "SIGINT", "SIGBREAK") if hasattr(signal, name)]
 
 
 def serve(
@@ -36,12 +40,15 @@ def serve(
     `lifespan` returns an asynchronous context manager, which is entered on the agents' event loop before the first
     step, and left after a graceful stop. Open connection pools in it.
 
-    SIGTERM and SIGINT ask the gateway to drain. If the gateway dies, the process exits at once with code 1.
+    SIGTERM, SIGINT and Ctrl+Break ask the gateway to drain. If the gateway dies, the process exits at once with code 1.
     If there is no gateway, or it refuses the agents, the process exits with code 2.
     """
+    if _is_imported_by_child():
+        return
+    _print_utf8()
     worker = Worker(agents, backends=backends, defaults=defaults, build=program_build())
     # The runner installs a handler of its own for SIGINT.
-    handlers = {number: signal.getsignal(number) for number in (signal.SIGTERM, signal.SIGINT)}
+    handlers = {number: signal.getsignal(number) for number in _DRAINING_SIGNALS}
     try:
         with asyncio.Runner(loop_factory=ActivationLoop) as runner:
             runner.run(_serve(worker, handlers, lifespan or nullcontext))
@@ -50,10 +57,24 @@ def serve(
         raise SystemExit(2) from None
 
 
+def _is_imported_by_child() -> bool:
+    """Unless `multiprocessing` forks, each of its processes imports the main file, and must not become a worker."""
+    places = ((frame.f_globals.get("__name__"), frame.f_code.co_name) for frame, _ in traceback.walk_stack(None))
+    return ("__mp_main__", "<module>") in places
+
+
+def _print_utf8() -> None:
+    """On Windows, redirected output has a code page, so a `print` could fail in an effect that has acted."""
+    if not os.environ.get("PYTHONIOENCODING"):
+        for stream in (sys.stdout, sys.stderr):
+            if isinstance(stream, io.TextIOWrapper) and stream.encoding.startswith("cp"):
+                stream.reconfigure(encoding="utf-8", errors="backslashreplace")
+
+
 def _token_in_file() -> str | None:
     file = os.environ.get("COORDINATION_GATEWAY_TOKEN_FILE")
     try:
-        return Path(file).read_text(encoding="utf-8-sig").strip() if file else None
+        return read_text(file).strip() if file else None
     except (OSError, UnicodeError) as error:
         raise GatewayError(f"COORDINATION_GATEWAY_TOKEN_FILE cannot be read: {error}") from None
 

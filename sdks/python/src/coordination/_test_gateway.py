@@ -38,7 +38,7 @@ class GatewayProcess:
             env={**os.environ, "COORDINATION_GATEWAY_TOKEN": self._token},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
-            text=True,
+            encoding="utf-8",
         )
         self._connected: Future[tuple[asyncio.AbstractEventLoop, Worker]] = Future()
         self._ended: Future[None] = Future()
@@ -63,15 +63,22 @@ class GatewayProcess:
         raise GatewayError("The test's gateway does not answer. Does an agent block the event loop?")
 
     def close(self, *, has_stopped: bool) -> None:
-        """Wait for the gateway's exit. After SIGTERM too, it deletes its database."""
+        """Wait for the gateway's exit. If it has not been stopped, it still deletes its database."""
         if not has_stopped:
-            self._process.terminate()
+            self._interrupt()
         try:
             self._process.wait(_EXIT_SECONDS)
         except subprocess.TimeoutExpired:
             self._process.kill()
             self._process.wait()
         self._thread.join(_EXIT_SECONDS)
+
+    def _interrupt(self) -> None:
+        """On Windows, `terminate` kills. A gateway also ends with its connection, before which it has no database."""
+        if sys.platform == "win32" and self._connected.done() and not self._connected.exception():
+            self._connected.result()[1].disconnect()
+        else:
+            self._process.terminate()
 
     def _is_at_breakpoint(self) -> bool:
         top = sys._current_frames().get(self._thread.ident or 0)

@@ -58,6 +58,9 @@ def describe(error: BaseException, depth: int = 0) -> JsonObject:
         "responseStatus": status if isinstance(status, int) else None,
     }
     attributes = {name: value for name, value in vars(error).items() if not _OF_CLIENTS.search(name)}
+    # It is no member of `vars`, and handlers on Windows tell errors apart by it.
+    if isinstance(error, OSError) and (code := getattr(error, "winerror", None)) is not None:
+        attributes["winerror"] = code
     details = _small(_parts(error)) | {"attributes": _small(attributes)}
     if depth < _MAX_DEPTH and isinstance(error.__cause__, Exception):
         details["cause"] = describe(error.__cause__, depth + 1)
@@ -111,6 +114,8 @@ def _instance(bases: tuple[type, ...], thrown: JsonObject, failure: EffectFailur
     if attributes.get("code") is None:
         attributes.pop("code", None)
     vars(error).update(vars(failure) | response | attributes | {"_ref": failure.ref, "_text": thrown["text"]})
+    if isinstance(error, OSError) and "winerror" in attributes:
+        setattr(error, "winerror", attributes["winerror"])  # noqa: B010
     if "cause" in thrown:
         # A cause that cannot be restored changes no handler.
         with suppress(_values.Unrecordable):

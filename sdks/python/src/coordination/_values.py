@@ -2,11 +2,13 @@
 
 import dataclasses
 import math
+import re
 import sys
 from base64 import b64decode, b64encode
 from collections import defaultdict, deque
 from collections.abc import Iterator
 from datetime import datetime
+from pathlib import Path
 from typing import Any
 from zoneinfo import ZoneInfo
 
@@ -18,6 +20,9 @@ _TAG = "$python"
 _COLLECTIONS = (tuple, set, frozenset)
 _BINARY = (bytes, bytearray)
 _FACTORIES: dict[str, Any] = {kind.__name__: kind for kind in (list, dict, set, int, float, str)}
+_PATH = "pathlib:PosixPath"
+"""Stands for the paths of the system that reads the record."""
+_PATH_NAMES = re.compile(r"pathlib(\._local)?:(Posix|Windows)Path")
 
 main_modules: list[str] = []
 """During an offline replay, the modules that the test has imported and that may have been `__main__` in production."""
@@ -39,6 +44,8 @@ def record(value: Any) -> Json:
         return [record(item) for item in value]
     if kind is dict and _TAG not in value and all(type(name) is str for name in value):
         return {name: record(item) for name, item in value.items()}
+    if _PATH_NAMES.fullmatch(name_of(kind)):
+        return {_TAG: _PATH, "json": value.as_posix()}
     return {_TAG: name_of(kind)} | _members(value)
 
 
@@ -217,7 +224,10 @@ def _instance(kind: Any, fields: dict[str, Any], written: JsonObject) -> Any:
 
 
 def class_named(name: str) -> Any:
-    module, _, path = name.partition(":")
+    if _PATH_NAMES.fullmatch(name):
+        return Path
+    # Only Python 3.13 has the other classes of paths in a module of their own.
+    module, _, path = name.replace("pathlib._local:", "pathlib:").partition(":")
     found: Any = sys.modules.get(module)
     for part in path.split("."):
         found = getattr(found, part, None)

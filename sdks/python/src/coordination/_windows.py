@@ -131,7 +131,7 @@ class _Relay(asyncio.Protocol, asyncio.SubprocessProtocol):
             await asyncio.wrap_future(opened)
         except asyncio.CancelledError:
             opened.cancel()
-            self.call(lambda: self._opened and self._opened.close())
+            self.call(lambda: self._opened.close() if self._opened else None)
             raise
         return self._transport, self.protocol
 

@@ -3,8 +3,10 @@
 import asyncio
 import json
 import logging
+import socket
 import time
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from typing import Any, TypeAlias
 
 from . import _defaults, _direct, _hooks
@@ -111,6 +113,11 @@ class Worker:
     def descriptor(self) -> int:
         """The file descriptor of the connection, or -1 after its end."""
         return int(self._writer.get_extra_info("socket").fileno())
+
+    def disconnect(self) -> None:
+        """End the connection from any thread, even while the loop is blocked."""
+        with suppress(OSError):
+            self._writer.get_extra_info("socket").shutdown(socket.SHUT_RDWR)
 
     def close(self) -> None:
         self._writer.close()
@@ -228,7 +235,8 @@ async def _open(address: str) -> tuple[asyncio.StreamReader, asyncio.StreamWrite
         try:
             return await asyncio.open_connection(host.strip("[]"), int(port), limit=_MAX_LINE_BYTES)
         except OSError as error:
-            # A sidecar may start after its program.
-            if not isinstance(error, ConnectionRefusedError) or time.monotonic() > deadline:
+            # A sidecar may start after its program. If a name has several addresses, their errors are merged.
+            is_refused = isinstance(error, ConnectionRefusedError) or str(error).startswith("Multiple exceptions")
+            if not is_refused or time.monotonic() > deadline:
                 raise GatewayError(f"No gateway answers at {address}: {error}") from error
         await asyncio.sleep(0.1)
