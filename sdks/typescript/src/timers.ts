@@ -9,7 +9,7 @@ const LONG_TIMER_MS = 1000
 const ENDLESS_TIMER_MS = 2 ** 31 - 3_600_000
 const STACK_FRAMES = 24
 /** A stack names a module by its URL, or by its path after a source map. They differ on Windows, and in a folder with a space. */
-const OWN_FOLDERS = [import.meta.dirname, import.meta.url?.replace(/^file:\/\/|[^/]*$/g, '')]
+const OWN_FOLDERS = [import.meta.dirname?.replaceAll('\\', '/'), import.meta.url?.replace(/^file:\/\/|[^/]*$/g, '')]
 const PROMISED = 'node:timers/promises'
 const EXECUTOR = /new Promise \(<anonymous>\)\n(.*)/
 
@@ -223,6 +223,8 @@ function stackHere(): string {
 /** Returns the first frame of the application, or else of a library. */
 function placeIn(stack: string): string {
   const places = stack.split('\n').flatMap(frame => /(?:\(|at )(?:file:\/\/)?([^()]+:\d+):\d+\)?$/.exec(frame)?.[1] ?? [])
-  const foreign = places.filter(place => !place.includes('node:') && !OWN_FOLDERS.some(folder => place.includes(folder)))
+  const foreign = places.filter(
+    place => !place.includes('node:') && !OWN_FOLDERS.some(folder => place.replaceAll('\\', '/').includes(folder)),
+  )
   return foreign.find(place => !place.includes('node_modules')) ?? foreign[0] ?? 'an unknown place'
 }
