@@ -102,9 +102,10 @@ public sealed partial class The_first_pages(Feed feed) : IAsyncDisposable
         var unpack = page.Next("tar -xzf").Replace("coordination;", "coordination:", StringComparison.Ordinal);
         page.Skip("pack.sh");
         await TypeAsync(here, $"git clone '{Checkout.Root}' clone");
-        await TypeAsync(here, $"$env:PATH += ':{Path.GetDirectoryName(PythonEnvironment.Interpreter)}'");
+        await TypeAsync(here, $"$env:PATH = '{Path.GetDirectoryName(PythonEnvironment.Interpreter)}:' + $env:PATH");
 
-        await TypeAsync(here, page.Next("dotnet publish").Replace("CLONE", "./clone", StringComparison.Ordinal));
+        var build = page.Next("dotnet publish").Replace("CLONE", "./clone", StringComparison.Ordinal);
+        await TypeAsync(here, build.Replace("pip wheel", "pip wheel --no-build-isolation", StringComparison.Ordinal));
 
         folder.GetFiles("coordination_agents-*.whl").ShouldHaveSingleItem();
         folder.GetFiles("coordination-agents-*.tgz").ShouldHaveSingleItem();
