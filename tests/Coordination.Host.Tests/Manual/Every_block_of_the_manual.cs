@@ -109,7 +109,7 @@ public sealed partial class Every_block_of_the_manual
     public void Of_a_tutorial_or_a_new_project_suits_Windows_PowerShell() =>
         Tutorials
             .SelectMany(ManualBlock.Of)
-            .Concat(Readmes("src/Coordination.Host/Projects"))
+            .Concat(Readmes("src/Coordination.Host/Projects", "sdks"))
             .Where(IsForShell)
             .Select(block => (block.Place, Found: NotOnWindows().Match(Quoted().Replace(block.For(ShellKind.PowerShell), "_"))))
             .Where(block => block.Found.Success)
