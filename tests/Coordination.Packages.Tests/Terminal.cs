@@ -24,7 +24,21 @@ internal sealed class Terminal : IDisposable
         {
             ShellKind.Bash => ["bash", "--noprofile", "--norc"],
             // Interactive, because zsh then knows no comments. It has no job control, line editor or prompt.
-            ShellKind.Zsh => ["env", "PS1=", "PS2=", "VIRTUAL_ENV_DISABLE_PROMPT=1", "zsh", "-fis", "+m", "+Z", "+o", "promptcr", "+o", "promptsp"],
+            ShellKind.Zsh =>
+            [
+                "env",
+                "PS1=",
+                "PS2=",
+                "VIRTUAL_ENV_DISABLE_PROMPT=1",
+                "zsh",
+                "-fis",
+                "+m",
+                "+Z",
+                "+o",
+                "promptcr",
+                "+o",
+                "promptsp",
+            ],
             _ => kind.Running("while ($null -ne ($typed = [Console]::In.ReadLine())) { Invoke-Expression $typed }"),
         };
         var start = new ProcessStartInfo("bash", ["-c", "exec \"$@\" 2>&1", "bash", .. command])
