@@ -218,6 +218,7 @@ public sealed class When_commands_use_a_file(When_commands_use_a_file.Embedded a
             ["ballots compare"] = "-",
             ["ballots show"] = $"{unknown}",
             ["ballots verify"] = "--all",
+            ["budgets show"] = "unknown",
             ["contracts export"] = "unknown.v1 --to unknown",
             ["contracts show"] = "unknown.v1",
             ["dead-letters show"] = "404",
