@@ -16,10 +16,7 @@ internal sealed class Desk : IAsyncDisposable
         files = system.Files;
         Folder = Directory.CreateDirectory(Path.Combine(files, $"Jörg's desk {Guid.NewGuid():N}")).FullName;
         CopyFrom(Path.Combine(OtherSystem.Sources, "programs"));
-        Write(
-            "package.json",
-            """{ "type": "module", "scripts": { "start": "node errands.ts" }, "bin": { "bank": "bank.js" }, "name": "bank" }"""
-        );
+        Write("package.json", """{ "type": "module", "scripts": { "start": "node errands.ts" } }""");
     }
 
     public string Folder { get; }

@@ -1,4 +1,3 @@
-#!/usr/bin/env node
 // An MCP server whose tool waits for a subprocess. It does not exit when its input closes, and neither does that subprocess.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -58,4 +58,4 @@ async def errand(errand: Errand, ctx: Context) -> str:
     return "done"
 
 
-serve([errand])
+serve([errand], defaults="0.6")

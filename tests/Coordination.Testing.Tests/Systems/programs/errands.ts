@@ -19,4 +19,4 @@ const errand = agent('errand.v1', { input: Errand }, async ({ action, port }, ct
   return text
 })
 
-await serve([errand])
+await serve([errand], { defaults: '0.6' })
