@@ -23,7 +23,7 @@ public sealed class Data_on_another_system(OtherSystem system) : IAsyncDisposabl
         var saved = StrictUtf8.GetString((await desk.RunAsync("coordination", "restore", "save")).Bytes);
         // As PowerShell's > writes it, with a byte order mark.
         await File.WriteAllTextAsync(desk.PathOf("later.json"), saved.ReplaceLineEndings("\r\n"), Encoding.GetEncoding(encoding));
-        Array.ForEach(Directory.GetFiles(desk.Folder, "coordination.db*"), File.Delete);
+        Directory.Delete(desk.PathOf(".coordination"), recursive: true);
         desk.TakeOver("python");
 
         await desk.RunAsync("coordination", "restore", "begin", "later.json");
@@ -79,6 +79,17 @@ public sealed class Data_on_another_system(OtherSystem system) : IAsyncDisposabl
         await desk.RunAsync("Shop", "delete");
 
         desk.Read("calls.txt").ShouldBe("called\ncalled\n");
+    }
+
+    [Fact]
+    public async Task A_schedule_follows_an_IANA_time_zone()
+    {
+        desk.TakeOver("python");
+        desk.Write("plan.json", """{ "name": "summer", "steps": [{ "id": "call", "agentType": "errand", "input": {} }] }""");
+
+        var added = await StringsOfAsync("schedules", "add", "summer", "plan.json", "--cron", "30 2 1 7 *", "--zone", "Europe/Berlin");
+
+        added.ShouldContain(time => time.Contains("-07-01T00:30:00") || time.Contains("-07-01T02:30:00+02:00"));
     }
 
     public ValueTask DisposeAsync() => desk.DisposeAsync();

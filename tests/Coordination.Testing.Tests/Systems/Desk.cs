@@ -44,11 +44,7 @@ internal sealed class Desk : IAsyncDisposable
 
     public string PathOf(string name) => Path.Combine(Folder, name);
 
-    public void Write(string name, string text)
-    {
-        Directory.CreateDirectory(Path.GetDirectoryName(PathOf(name))!);
-        File.WriteAllText(PathOf(name), text);
-    }
+    public void Write(string name, string text) => File.WriteAllText(PlaceFor(name), text);
 
     public string Read(string name) => File.ReadAllText(PathOf(name));
 
@@ -136,7 +132,13 @@ internal sealed class Desk : IAsyncDisposable
 
     private void CopyFrom(string source)
     {
-        foreach (var file in Directory.EnumerateFiles(source))
-            File.Copy(file, PathOf(Path.GetFileName(file)), overwrite: true);
+        foreach (var file in Directory.EnumerateFiles(source, "*", SearchOption.AllDirectories))
+            File.Copy(file, PlaceFor(Path.GetRelativePath(source, file)), overwrite: true);
+    }
+
+    private string PlaceFor(string name)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(PathOf(name))!);
+        return PathOf(name);
     }
 }

@@ -39,6 +39,15 @@ public sealed class First_steps_on_another_system(OtherSystem system) : IAsyncDi
     }
 
     [Fact]
+    public async Task The_Python_SDK_passes_its_tests_that_depend_on_the_system()
+    {
+        foreach (var name in new[] { "test_systems.py", "scripted_gateway.py" })
+            File.Copy(Path.Combine(ManualBlock.Root, "sdks/python/tests", name), desk.PathOf(name));
+
+        (await desk.RunAsync("python", "-m", "pytest", "test_systems.py")).Output.ShouldNotContain("skipped");
+    }
+
+    [Fact]
     public async Task The_README_that_init_writes_installs_the_SDK_and_runs_the_project_s_test()
     {
         await desk.RunAsync("coordination", "init", "typescript", "shop", "--packages", "../packages");
