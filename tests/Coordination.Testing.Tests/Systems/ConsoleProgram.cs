@@ -56,7 +56,7 @@ internal sealed class ConsoleProgram : IAsyncDisposable
     {
         await console.WaitForExitAsync().WaitAsync(Timeout);
         File.Exists(PathOf("exit")).ShouldBeTrue($"The console did not start its command. {Output}");
-        int.Parse(File.ReadAllText(PathOf("exit")), CultureInfo.InvariantCulture).ShouldBe(0, Output);
+        long.Parse(File.ReadAllText(PathOf("exit")), CultureInfo.InvariantCulture).ShouldBe(0, Output);
     }
 
     public async ValueTask DisposeAsync()

@@ -67,7 +67,7 @@ public sealed class Data_on_another_system(OtherSystem system) : IAsyncDisposabl
     public async Task The_deployment_check_accepts_unchanged_code_for_a_step_from_Linux()
     {
         desk.TakeOver("csharp");
-        await desk.RunAsync("coordination", "runs", "export", "--unfinished", "--to", "in-flight");
+        await desk.RunAsync("coordination", "runs", "export", "--unfinished", "--to", "in-flight", "--database", "coordination.db");
         Directory.GetFiles(desk.PathOf("in-flight")).ShouldNotBeEmpty();
 
         await desk.Start("Shop", "check", "in-flight").ShouldSucceedAsync();

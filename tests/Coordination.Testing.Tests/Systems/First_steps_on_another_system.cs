@@ -50,12 +50,12 @@ public sealed class First_steps_on_another_system(OtherSystem system) : IAsyncDi
     [Fact]
     public async Task The_README_that_init_writes_installs_the_SDK_and_runs_the_project_s_test()
     {
-        await desk.RunAsync("coordination", "init", "typescript", "shop", "--packages", "../packages");
-        var commands = desk.Read("shop/README.md").Split("```")[1].Split('\n', StringSplitOptions.TrimEntries)[1..^1];
+        await desk.RunAsync("coordination", "init", "typescript", "refunds", "--packages", "../packages");
+        var commands = desk.Read("refunds/README.md").Split("```")[1].Split('\n', StringSplitOptions.TrimEntries)[1..^1];
         commands.ShouldContain("npm test");
 
         foreach (var command in commands)
-            await desk.TypeAsync($"cd shop && {command}");
+            await desk.TypeAsync($"cd refunds && {command}");
     }
 
     public ValueTask DisposeAsync() => desk.DisposeAsync();

@@ -58,7 +58,7 @@ public sealed class Processes_on_another_system(OtherSystem system) : IAsyncDisp
         string[] arguments = ["a&b", "pkg@^1.2", percent, "two words", "", @"C:\my folder\", """{"name": "Jörg"}""", "a>b|c", "!OS!"];
         desk.Write("launch.cmd", "@node errands.ts %*\r\n");
         desk.Write("launch", "#!/bin/sh\nexec node errands.ts \"$@\"\n");
-        if (!OperatingSystem.IsWindows())
+        if (!OperatingSystem.IsWindows() && OtherSystem.Launcher.Count == 0)
             File.SetUnixFileMode(desk.PathOf("launch"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
 
         await desk.DevAsync(["--", "./launch", .. arguments]);
