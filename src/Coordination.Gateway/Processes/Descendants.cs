@@ -26,7 +26,12 @@ internal static class Descendants
         {
             // macOS and Linux both understand these options, and "e" appends each environment to its command.
             string[] arguments = ["axeww", "-o", "pid=", "-o", "ppid=", "-o", "pgid=", "-o", "stat=", "-o", "command="];
-            var start = new ProcessStartInfo("/bin/ps", arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
+            var start = new ProcessStartInfo("/bin/ps", arguments)
+            {
+                UseShellExecute = false,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            };
             var table = Process.RunAndCaptureText(start, TimeSpan.FromSeconds(30));
             return table.ExitStatus.ExitCode == 0 ? [.. Select(table.StandardOutput, variable).Except([table.ProcessId])] : null;
         }

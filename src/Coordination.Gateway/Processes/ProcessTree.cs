@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.IO.Pipes;
+using System.Text;
 using Coordination.Mcp;
 
 namespace Coordination.Gateway;
@@ -27,6 +28,7 @@ internal sealed class ProcessTree : IAsyncDisposable
     {
         root.StartInfo = start;
         start.RedirectStandardOutput = start.RedirectStandardError = output is not null;
+        start.StandardOutputEncoding = start.StandardErrorEncoding = output is null ? null : Encoding.UTF8;
         if (OperatingSystem.IsWindows() || guard is null)
         {
             job = Start(output);

@@ -19,7 +19,7 @@ internal sealed class ConsoleProgram : IAsyncDisposable
     {
         File.WriteAllText(PathOf("job.json"), JsonSerializer.Serialize(job));
         string[] command = [.. OtherSystem.Launcher, "python", Path.Combine(OtherSystem.Sources, "programs/console.py"), channel.FullName];
-        var start = new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = folder };
+        var start = new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = folder, UseShellExecute = false };
         // Wine's server outlives its first program, and would keep the test's own streams open.
         using var nothing = File.OpenNullHandle();
         start.StandardInputHandle = start.StandardOutputHandle = start.StandardErrorHandle = nothing;

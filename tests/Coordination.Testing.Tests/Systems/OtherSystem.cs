@@ -25,6 +25,7 @@ public sealed class OtherSystem : IAsyncLifetime
         Launcher.ShouldNotBeEmpty("Set COORDINATION_WINDOWS_LAUNCHER or COORDINATION_WINDOWS_FILES, as CONTRIBUTING.md describes.");
         var start = new ProcessStartInfo(Path.Combine(Sources, "prepare.sh"), [Files, "win-x64"])
         {
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
