@@ -12,7 +12,7 @@ using TicketTriage.Running;
 using TicketTriage.Tickets;
 
 // Reading order: TicketPlan.cs (what is done), Agents/ (who does it), Outside/ (what they act on), Running/Composition.cs (how it is put together).
-Coordination.Host.CommandLine.StandardStreams.UseUnicode();
+Coordination.StandardStreams.UseUnicode();
 var maxWait = new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromSeconds(30) };
 var parsing = new ParserConfiguration { ResponseFileTokenReplacer = ResponseFile.TryRead };
 return await CommandLine.Create(RunAsync).Parse(args, parsing).InvokeAsync(maxWait);

@@ -220,6 +220,7 @@ public sealed class On_every_system : IDisposable
     {
         var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "coordination.dll"), .. words])
         {
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             Environment = { ["LC_ALL"] = "de_DE.ISO-8859-1" },
@@ -297,14 +298,14 @@ public sealed class On_every_system : IDisposable
 
         public Task<ChatResponse> GetResponseAsync(
             IEnumerable<ChatMessage> messages,
-            ChatOptions? options,
-            CancellationToken cancellationToken
+            ChatOptions? options = null,
+            CancellationToken cancellationToken = default
         ) => Task.FromResult(new ChatResponse(new ChatMessage(ChatRole.Assistant, $"Answer {++Calls}")));
 
         public Task<GeneratedEmbeddings<Embedding<float>>> GenerateAsync(
             IEnumerable<string> values,
-            EmbeddingGenerationOptions? options,
-            CancellationToken cancellationToken
+            EmbeddingGenerationOptions? options = null,
+            CancellationToken cancellationToken = default
         )
         {
             Calls++;
@@ -313,11 +314,11 @@ public sealed class On_every_system : IDisposable
 
         public IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
             IEnumerable<ChatMessage> messages,
-            ChatOptions? options,
-            CancellationToken cancellationToken
+            ChatOptions? options = null,
+            CancellationToken cancellationToken = default
         ) => throw new NotSupportedException();
 
-        public object? GetService(Type serviceType, object? serviceKey) => null;
+        public object? GetService(Type serviceType, object? serviceKey = null) => null;
 
         public void Dispose() { }
     }

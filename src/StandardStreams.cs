@@ -1,8 +1,8 @@
 using System.Text;
 
-namespace Coordination.Host.CommandLine;
+namespace Coordination;
 
-/// <summary>Makes the process's streams independent of the locale and the code page.</summary>
+/// <summary>Makes the process's streams independent of the locale and the code page. The command and the sample TicketTriage compile it.</summary>
 internal static class StandardStreams
 {
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false);
