@@ -79,7 +79,7 @@ def start_program(folder: Path, before: str = "", newline: str = "\n", **variabl
         settings = {
             "COORDINATION_GATEWAY": f"127.0.0.1:{gateway.getsockname()[1]}",
             "COORDINATION_GATEWAY_TOKEN": "token",
-            "PYTHONPATH": str(Path(__file__).parents[1] / "src"),
+            "PYTHONPATH": str(Path(_values.__file__).parents[1]),
             "PYTHONIOENCODING": "",
         }
         command = [sys.executable, str(folder / "agent.py")]
