@@ -45,6 +45,7 @@ public sealed class First_steps_on_another_system(OtherSystem system) : IAsyncDi
     {
         foreach (var name in new[] { "test_systems.py", "scripted_gateway.py" })
             File.Copy(Path.Combine(ManualBlock.Root, "sdks/python/tests", name), desk.PathOf(name));
+        desk.Variables["COORDINATION_BIN"] = "coordination";
 
         (await desk.RunAsync("python", "-m", "pytest", "test_systems.py")).Output.ShouldNotContain("skipped");
     }
