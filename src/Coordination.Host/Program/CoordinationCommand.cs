@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.Globalization;
+using System.Runtime.InteropServices;
 using Coordination.Host.Agents;
 using Coordination.Host.Backends;
 using Coordination.Host.Ballots;
@@ -94,14 +95,31 @@ internal static class CoordinationCommand
         // What is wrong fits in a line; the whole help would hide it. Only who names no command needs the list of them.
         if (arguments.Action is ParseErrorAction errors)
             errors.ShowHelp = arguments.CommandResult.Command.Subcommands.Count > 0 && arguments.UnmatchedTokens.Count == 0;
+        var name = arguments.CommandResult.Command.Name;
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        // The parser's own handler blocks until the command has ended. Meanwhile, Windows would not deliver the second Ctrl+C that `dev` offers.
+        using var interrupt = OperatingSystem.IsWindows() && name is "dev" ? CancelAtInterrupt(stop) : null;
         var configuration = new InvocationConfiguration
         {
             Output = terminal.Out,
             Error = terminal.Error,
             EnableDefaultExceptionHandler = false,
-            ProcessTerminationTimeout = arguments.CommandResult.Command.Name is "gateway" or "serve" or "dev" ? WorkerStopTime : StopTime,
+            ProcessTerminationTimeout =
+                interrupt is not null ? null
+                : name is "gateway" or "serve" or "dev" ? WorkerStopTime
+                : StopTime,
         };
-        var exitCode = await arguments.InvokeAsync(configuration, cancellationToken);
+        var exitCode = await arguments.InvokeAsync(configuration, stop.Token);
         return arguments.Errors.Count > 0 && exitCode == ExitCode.Failed ? ExitCode.Usage : exitCode;
     }
+
+    private static PosixSignalRegistration CancelAtInterrupt(CancellationTokenSource stop) =>
+        PosixSignalRegistration.Create(
+            PosixSignal.SIGINT,
+            signal =>
+            {
+                signal.Cancel = true;
+                _ = stop.CancelAsync();
+            }
+        );
 }

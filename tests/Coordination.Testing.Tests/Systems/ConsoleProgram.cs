@@ -37,6 +37,8 @@ internal sealed class ConsoleProgram : IAsyncDisposable
     /// <summary>Both streams.</summary>
     public string Output => Encoding.UTF8.GetString([.. Bytes, .. Read("err")]);
 
+    public bool HasExited => console.HasExited;
+
     public void PressCtrlC() => File.WriteAllText(PathOf("interrupt"), "");
 
     /// <summary>Kills the command's own process, and none of its descendants.</summary>

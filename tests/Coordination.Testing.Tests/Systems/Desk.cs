@@ -20,6 +20,9 @@ internal sealed class Desk : IAsyncDisposable
 
     public string Folder { get; }
 
+    /// <summary>Whether commands read from and write to their console, where the test does not see their standard output.</summary>
+    public bool IsInteractive { get; set; }
+
     /// <summary>A lease or a grace period never ends during a test.</summary>
     public Dictionary<string, string> Variables { get; } =
         new(StringComparer.Ordinal)
@@ -61,7 +64,7 @@ internal sealed class Desk : IAsyncDisposable
     public async Task<ConsoleProgram> DevAsync(params string[] arguments)
     {
         var dev = Start(["coordination", "dev", "--port", $"{port}", .. arguments]);
-        await dev.WaitForAsync("Start a run");
+        await (IsInteractive ? Eventually.Until(ServesAsync, ConsoleProgram.Timeout, "dev to start") : dev.WaitForAsync("Start a run"));
         return dev;
     }
 
@@ -94,6 +97,12 @@ internal sealed class Desk : IAsyncDisposable
         return program;
     }
 
+    private async Task<bool> ServesAsync()
+    {
+        using var response = await http.GetAsync(new Uri($"http://127.0.0.1:{port}/api/v1/agents"));
+        return response.IsSuccessStatusCode;
+    }
+
     private ConsoleProgram StartJob(object command)
     {
         var paths = new Dictionary<string, string[]>(StringComparer.Ordinal)
@@ -107,6 +116,7 @@ internal sealed class Desk : IAsyncDisposable
                 new
                 {
                     command,
+                    interactive = IsInteractive,
                     variables = Variables,
                     paths,
                 }

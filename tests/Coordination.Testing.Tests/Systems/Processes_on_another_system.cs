@@ -18,6 +18,28 @@ public sealed class Processes_on_another_system(OtherSystem system) : IAsyncDisp
     public async Task Ctrl_C_lets_the_call_of_an_MCP_server_finish() => await ShouldDrainAsync(await DevWithMcpAsync(), "pay with MCP");
 
     [Fact]
+    public async Task A_further_Ctrl_C_ends_dev_and_its_processes_without_waiting_for_the_effect()
+    {
+        desk.IsInteractive = true;
+        var dev = await desk.DevAsync("--", "python", "errands.py");
+        await desk.SubmitAsync("pay", peer);
+        await peer.StartedAsync();
+
+        await Eventually.Until(
+            () =>
+            {
+                dev.PressCtrlC();
+                return dev.HasExited;
+            },
+            TimeSpan.FromSeconds(30),
+            "dev to exit"
+        );
+
+        dev.Output.ShouldContain("Press Ctrl+C again");
+        await peer.EndedAsync();
+    }
+
+    [Fact]
     public async Task A_crashed_program_loses_its_detached_subprocess_and_its_step_does_not_wait_for_the_lease()
     {
         await desk.DevAsync("--", "python", "errands.py");

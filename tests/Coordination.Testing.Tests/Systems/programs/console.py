@@ -2,7 +2,7 @@
 
 The argument is a folder. Its `job.json` has the command, the variables and the folders for the path. The command's
 streams go to `out` and `err`, and its exit code to `exit`. The file `interrupt` presses Ctrl+C, and `kill` kills the
-command alone. Files are the only channel that works the same under Wine.
+command alone. An `interactive` job has a terminal instead of `out`. Only files work the same under Wine.
 """
 
 import ctypes
@@ -12,6 +12,8 @@ import shutil
 import signal
 import subprocess
 import sys
+import threading
+from contextlib import suppress
 from pathlib import Path
 
 OEM_CODE_PAGE = 437
@@ -36,6 +38,14 @@ def press_ctrl_c():
         os.killpg(0, signal.SIGINT)
 
 
+def open_terminal():
+    if sys.platform == "win32":
+        return os.open("CONIN$", os.O_RDWR), os.open("CONOUT$", os.O_RDWR)
+    screen, terminal = os.openpty()
+    threading.Thread(target=lambda: all(iter(lambda: os.read(screen, 4096), b"")), daemon=True).start()
+    return terminal, terminal
+
+
 def run(folder):
     job = json.loads((folder / "job.json").read_bytes())
     os.environ.update(job["variables"])
@@ -44,11 +54,12 @@ def run(folder):
     command = job["command"]
     is_line = isinstance(command, str)
     with open(folder / "out", "ab") as out, open(folder / "err", "ab") as err:
+        source, target = open_terminal() if job["interactive"] else (subprocess.DEVNULL, out)
         process = subprocess.Popen(
             command if is_line else [shutil.which(command[0]), *command[1:]],
             shell=is_line,
-            stdin=subprocess.DEVNULL,
-            stdout=out,
+            stdin=source,
+            stdout=target,
             stderr=err,
         )
     actions = {"interrupt": press_ctrl_c, "kill": process.kill}
@@ -57,7 +68,9 @@ def run(folder):
             return process.wait(0.05)
         except subprocess.TimeoutExpired:
             for name in [name for name in actions if (folder / name).exists()]:
-                actions.pop(name)()
+                with suppress(PermissionError):
+                    (folder / name).unlink()
+                    actions[name]()
 
 
 if sys.platform == "win32" and len(sys.argv) == 2:
