@@ -97,7 +97,7 @@ internal sealed class Case : IDisposable
             $"the end of {effectClass} at {Moment}"
         );
 
-    /// <summary>Compares the outcome with the table "Crash recovery" in docs/guides/effects.md.</summary>
+    /// <summary>Compares the outcome with the table "Crash recovery" in docs/reference/effects.md.</summary>
     public void ShouldHaveRecovered()
     {
         var isUnknown = Moment is Moment.Unread or Moment.BeforeAct or Moment.AfterAct;

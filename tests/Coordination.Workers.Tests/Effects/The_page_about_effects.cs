@@ -8,7 +8,7 @@ using OpenAI;
 
 namespace Coordination.Workers.Tests.Effects;
 
-/// <summary>The code of docs/guides/effects.md and the pages it leads to, compiled and run; they show what stands here.</summary>
+/// <summary>The code of docs/reference/effects.md and the guides to effects, compiled and run; they show what stands here.</summary>
 public sealed partial class The_page_about_effects
 {
     public sealed record Order(string Id, string Customer, long Cents, string Currency);

@@ -2,7 +2,7 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers.Tests.Effects;
 
-/// <summary>The examples of docs/guides/ordinary-code.md, and the fallback and the settings of docs/guides/child-runs.md.</summary>
+/// <summary>The manual's examples of a caught failure and a loop, and the fallback and the settings of docs/guides/child-runs.md.</summary>
 public sealed class The_pages_about_caught_failures_and_loops
 {
     private static readonly EffectTool Rent = new("rent", EffectClass.Keyed);
