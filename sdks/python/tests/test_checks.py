@@ -33,7 +33,8 @@ class Letter(Model):
 
 async def read_claim(letter: str, paid: int, ctx: Context) -> Claim | None:
     def check(answer: ModelAnswer) -> str | None:
-        return "It is more than was paid." if Claim.model_validate_json(answer.text).cents > paid else None
+        claim = Claim.model_validate_json(answer.text)
+        return "It is more than was paid." if claim.cents > paid else None
 
     model = AsyncOpenAI(**ctx.model("openai", check=check))
     answer = await model.chat.completions.parse(
@@ -66,7 +67,8 @@ clerk = agents.Agent(
 
 
 def check(answer: ModelAnswer) -> str | None:
-    return "Promise no refund." if answer.agent == "clerk" and "refund" in answer.text else None
+    promises = answer.agent == "clerk" and "refund" in answer.text
+    return "Promise no refund." if promises else None
 
 
 desk = durable("desk.v1", clerk, reads=["find"], check=check)

@@ -96,7 +96,8 @@ async function work(task: string, ctx: Context) {
     if (messages.length > 130) {
       messages.push({ role: 'user', content: 'Summarize your work.' })
       const summary = await model.chat.completions.create({ model: 'gpt-4o', messages })
-      messages = [{ role: 'user', content: `${task}\n\nYour work so far: ${summary.choices[0]!.message.content}` }]
+      const text = summary.choices[0]!.message.content
+      messages = [{ role: 'user', content: `${task}\n\nYour work so far: ${text}` }]
       await ctx.keep('messages', messages)
     }
   }
