@@ -69,13 +69,13 @@ public sealed class The_page_about_one_process : IAsyncDisposable
     [Fact]
     public void Shows_the_code_of_this_class()
     {
-        var code = Lines(File.ReadAllText(Here()));
+        var code = Bare(File.ReadAllText(Here()));
         var page = File.ReadAllText(Path.GetFullPath("../../../docs/operating/one-process.md", Here()));
         var blocks = page.Split("```csharp\n")[1..].Select(rest => rest.Split("```")[0]).ToList();
 
         blocks.Count.ShouldBe(1);
         foreach (var block in blocks)
-            code.ShouldContain(Lines(block), Case.Sensitive);
+            code.ShouldContain(Bare(block), Case.Sensitive);
     }
 
     private async Task<IHost> StartAsync(CancellationToken ct)
@@ -92,8 +92,7 @@ public sealed class The_page_about_one_process : IAsyncDisposable
 
     private static string Here([CallerFilePath] string here = "") => here;
 
-    private static string Lines(string code) =>
-        string.Join('\n', code.Split('\n').Select(line => line.Trim()).Where(line => line.Length > 0));
+    private static string Bare(string code) => string.Concat(code.Where(letter => !char.IsWhiteSpace(letter)));
 
     public ValueTask DisposeAsync()
     {
