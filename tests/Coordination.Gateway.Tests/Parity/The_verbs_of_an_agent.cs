@@ -59,7 +59,7 @@ public sealed class The_verbs_of_an_agent
         new("Transaction", "", "") { Exemption = "It needs the application's connection in the worker's process." },
     ];
 
-    private static string Page => Path.Combine(ManualBlock.Root, "docs/guides/other-languages.md");
+    private static string Page => Path.Combine(ManualBlock.Root, "docs/reference/languages.md");
 
     [Fact]
     public void Each_have_a_case_in_the_conformance_suite_or_an_exemption()
@@ -91,7 +91,9 @@ public sealed class The_verbs_of_an_agent
     {
         var page = File.ReadAllText(Page);
         var start = page.IndexOf(Heading, StringComparison.Ordinal) + Heading.Length;
-        var rows = Verbs.Select(verb => $"| {Cell(verb.CSharp)} | {Cell(verb.Python)} | {Cell(verb.TypeScript)} |\n");
+        // Code completion hides AskPerson, so the table does too.
+        var shown = Verbs.Where(verb => verb.CSharp != "AskPerson");
+        var rows = shown.Select(verb => $"| {Cell(verb.CSharp)} | {Cell(verb.Python)} | {Cell(verb.TypeScript)} |\n");
         var expected = page[..start] + string.Concat(rows) + page[(page.IndexOf("\n\n", start - 1, StringComparison.Ordinal) + 1)..];
         if (Environment.GetEnvironmentVariable("COORDINATION_ACCEPT") == "1")
             File.WriteAllText(Page, page = expected);

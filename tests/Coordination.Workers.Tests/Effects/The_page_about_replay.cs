@@ -4,7 +4,7 @@ using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers.Tests.Effects;
 
-/// <summary>The examples of docs/guides/replay.md, and "Equal calls" of docs/guides/models.md.</summary>
+/// <summary>The examples of replay-rules.md, parallel-work.md and long-steps.md, and "Equal calls" of docs/guides/models.md.</summary>
 public sealed class The_page_about_replay
 {
     private static readonly EffectTool Ship = new("ship", EffectClass.Keyed) { Scope = ["id"] };
