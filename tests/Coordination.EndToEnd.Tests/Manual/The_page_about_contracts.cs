@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.EndToEnd.Tests.Manual;
 
-/// <summary>The code of docs/guides/contracts.md, as the page has it.</summary>
+/// <summary>The code of docs/guides/contracts.md, docs/guides/runs.md and docs/reference/plans.md, as the pages have it.</summary>
 public sealed class The_page_about_contracts
 {
     [Fact]

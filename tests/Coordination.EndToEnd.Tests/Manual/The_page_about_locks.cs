@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.EndToEnd.Tests.Manual;
 
-/// <summary>The code of docs/guides/locks.md, in one process on SQLite.</summary>
+/// <summary>The code of docs/guides/locks.md, shared-records.md and priority.md, in one process on SQLite.</summary>
 public sealed class The_page_about_locks : IAsyncLifetime
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(60);

@@ -6,7 +6,7 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Workers.Tests.Agents;
 
-/// <summary>docs/guides/plans.md shows a plan as JSON, every member a plan can have, and a plan that can run.</summary>
+/// <summary>docs/reference/plans.md shows a plan as JSON, every member a plan can have, and a plan that can run.</summary>
 public sealed class The_page_about_plans
 {
     public sealed record Hold(string Order);
@@ -58,7 +58,7 @@ public sealed class The_page_about_plans
     }
 
     private static string Page() =>
-        File.ReadAllText(Path.Combine(Path.GetDirectoryName(Here())!, "..", "..", "..", "docs", "guides", "plans.md"));
+        File.ReadAllText(Path.Combine(Path.GetDirectoryName(Here())!, "..", "..", "..", "docs", "reference", "plans.md"));
 
     private static string Here([CallerFilePath] string here = "") => here;
 
