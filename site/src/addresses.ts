@@ -14,7 +14,7 @@ export interface Target {
 
 export const isPage = (path: string): boolean => path.endsWith('.md')
 
-export const isForwarding = (markdown: string): boolean => /^This page has moved to \S+\s*$/.test(markdown)
+export const isForwarding = (markdown: string): boolean => markdown.startsWith('This page has moved to ')
 
 /** What a link on a page names, or undefined if it leads to another host. */
 export function targetOf(page: string, href: string): Target | undefined {

@@ -58,16 +58,25 @@ const shownLanguages = async (page: Page): Promise<string[]> => [
 ]
 
 test('a chosen language is shown in all groups, on other pages and at the next visit', async () => {
-  const page = await open('docs/guides/sagas.html')
+  const page = await open('docs/core/undo.html')
   assert.deepEqual(await shownLanguages(page), ['C#'])
 
   await page.getByRole('button', { name: 'Python' }).first().click()
   assert.deepEqual(await shownLanguages(page), ['Python'])
 
   await page.locator('.VPDocFooter a.prev').click()
-  await page.locator('.vp-doc:not([class*=sagas]) button[value=python][aria-pressed=true]').first().waitFor()
+  await page.locator('.vp-doc:not([class*=undo]) button[value=python][aria-pressed=true]').first().waitFor()
   assert.deepEqual(await shownLanguages(page), ['Python'])
   assert.deepEqual(await shownLanguages(await open('docs/guides/effects.html')), ['Python'])
+})
+
+test('the examples of Core fit the column of a laptop without wrapping', async () => {
+  const page = await open('docs/core/undo.html')
+  await page.setViewportSize({ width: 1440, height: 900 })
+  const heights = await page.locator('.vp-doc .line:visible').evaluateAll(lines => lines.map(line => line.getBoundingClientRect().height))
+
+  assert.ok(heights.length > 20)
+  assert.ok(Math.max(...heights) < 25, 'a line wraps')
 })
 
 test('a chosen shell is kept, and leaves the language as it is', async () => {

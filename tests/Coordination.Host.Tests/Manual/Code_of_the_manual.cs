@@ -73,9 +73,9 @@ internal static class Code_of_the_manual
         {
             public async Task<bool> ExecuteAsync(Trip order, AgentContext context, CancellationToken token)
             {
-                await context.CallAsync("flight", Agents.Flights, order, plan => plan.Compensate(), token);
+                await context.CallAsync("flight", Agents.Flights, order, call => call.Compensate(), token);
                 await context.Effect("room", EffectClass.Keyed, order, hotel.BookAsync);
-                return await context.CallAsync("pay", Agents.Bank, order, plan => plan.Pivot(), token);
+                return await context.CallAsync("pay", Agents.Bank, order, call => call.Pivot(), token);
             }
 
             public void Undo(UndoList undo) =>

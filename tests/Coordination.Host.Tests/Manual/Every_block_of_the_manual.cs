@@ -59,6 +59,14 @@ public sealed partial class Every_block_of_the_manual
             .Select(block => $"{block.Place} is marked '{block.Mark}'")
             .ShouldBeEmpty();
 
+    [Fact]
+    public void Of_code_fits_the_column_of_the_site() =>
+        ManualBlock
+            .All.Where(block => block.Mark is "csharp" or "python" or "ts" or "diff")
+            .Where(block => block.Text.Split('\n').Any(line => line.Length > 88))
+            .Select(block => $"{block.Place} has a line of more than 88 characters")
+            .ShouldBeEmpty();
+
     /// <summary>A block that nothing runs names a place that no test can have.</summary>
     [Fact]
     public void That_nobody_runs_is_about_places_of_the_reader_s_own() =>
