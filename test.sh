@@ -42,7 +42,8 @@ bsdtar with apt-get, and PowerShell into artifacts/powershell unless COORDINATIO
                   are none, of those in the last commit), or of PROJECT: Workers, Sagas.Tests, src/Coordination.Host.
                   It runs no analyzer and no format check.
 
-  --full SUITE    one extended suite alone, in under an hour. Without uncommitted changes, its result is recorded in
+  --full SUITE    one extended suite alone, in under an hour, or two for "wide".
+                  Without uncommitted changes, its result is recorded in
                   tests/extended-suites.tsv and docs/reference/guarantees.md:
                     wide        the slow regular tests: most pages of the monitor, packaging, supervision, failover and older releases
                     faults      100,000 messages and 200 random faults
@@ -77,7 +78,7 @@ bsdtar with apt-get, and PowerShell into artifacts/powershell unless COORDINATIO
                   "newest" installs its servers into artifacts/newest-servers with micromamba, from conda-forge. If
                   COORDINATION_TEST_RABBITMQ and COORDINATION_TEST_POSTGRES name running servers, it uses those instead,
                   omits the tests that start a server, and records nothing. See CONTRIBUTING.md.
-  --full          --all and every extended suite: about five hours
+  --full          --all and every extended suite: about six hours
   --unsteady NAME…   checks these tests for flakiness by running them twenty times.
                   One failure fails the run, and so does an unknown name
   --requirements  prints id, number of tests and result of each requirement, from the last run of --all
@@ -439,16 +440,23 @@ share_compiled() {
 lint_page() { step page-lint npm --prefix src/Coordination.Monitor/web run lint; }
 test_page() { step page npm --prefix src/Coordination.Monitor/web test; }
 
+has_wide_tests() { [[ $full$part =~ ^yes(wide)?$ ]]; }
 test_python() (
     cd sdks/python
     export COORDINATION_BIN=$sdk_tool
+    if ! has_wide_tests; then
+        step python-tests "$python" -m pytest -m 'not wide'
+        return
+    fi
     step python-tests "$python" -m pytest
     step langgraph-tests "$python_langgraph" -m pytest tests/adapters/test_langgraph.py
 )
 test_typescript() (
     PATH=$(dirname "$sdk_node"):$PATH
     export COORDINATION_BIN=$sdk_tool
-    step typescript-tests npm --prefix sdks/typescript test
+    local projects=(--project regular)
+    if has_wide_tests; then projects+=(--project wide); fi
+    step typescript-tests npm --prefix sdks/typescript test -- "${projects[@]}"
 )
 
 test_site() (
@@ -459,7 +467,6 @@ test_site() (
     step site-tests npm --prefix site test
 )
 
-# Python's tests take longer than the first three.
 test_javascript() { lint_page; test_page; test_typescript; test_site; }
 test_only_page() { lint_page; test_page; }
 

@@ -17,7 +17,7 @@ jobs:
   test:
     name: ./test.sh ${{ matrix.options }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 75
+    timeout-minutes: 150
     strategy:
       fail-fast: false
       matrix:

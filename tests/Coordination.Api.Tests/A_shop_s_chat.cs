@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Api.Tests;
 
-[Trait("tier", "ci")]
+[Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class A_shop_s_chat(ChatApplication desk, ChatPage page, A_shop_s_chat.SecondTab second)
     : IClassFixture<ChatPage>,
         IClassFixture<A_shop_s_chat.SecondTab>

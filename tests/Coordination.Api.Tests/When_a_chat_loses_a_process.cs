@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Api.Tests;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_a_chat_loses_a_process : IDisposable
 {
     private const string Text = "I am process hold and done";

@@ -4,7 +4,7 @@ using Coordination.Testing;
 namespace Coordination.Edges.Tests;
 
 /// <summary>A destination without a majority keeps its connections and answers nothing: that is no refusal.</summary>
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class A_broker_that_confirms_nothing
 {
     [Fact]

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Coordination.Edges.Tests;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class A_connection_that_was_closed_while_idle : IAsyncLifetime
 {
     private const string Sessions = "FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'idler'";

@@ -7,7 +7,7 @@ using MassTransit;
 namespace Coordination.Edges.Tests;
 
 /// <summary>One process, one message at a time, nothing handed over in memory: what goes back to the broker keeps its place.</summary>
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class An_endpoint_that_keeps_order
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

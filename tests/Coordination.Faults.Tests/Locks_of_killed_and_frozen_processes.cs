@@ -5,7 +5,7 @@ namespace Coordination.Faults.Tests;
 
 /// <summary>Two hosts and two workers, and a target that checks fencing tokens. COORDINATION_FAULTS=long selects the long form.</summary>
 [Collection(Fleets.OneAtATime)]
-[Trait("needs", "servers"), Trait("kind", "counterexample"), Trait("run", "alone")]
+[Trait("needs", "servers"), Trait("kind", "counterexample"), Trait("run", "alone"), Trait("tier", "wide")]
 public sealed class Locks_of_killed_and_frozen_processes
 {
     private static readonly bool IsLong = Environment.GetEnvironmentVariable("COORDINATION_FAULTS") == "long";

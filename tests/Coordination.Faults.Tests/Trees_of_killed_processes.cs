@@ -10,7 +10,7 @@ namespace Coordination.Faults.Tests;
 [Collection(Fleets.OneAtATime)]
 [Trait("needs", "servers")]
 [Trait("kind", "counterexample")]
-[Trait("run", "alone")]
+[Trait("run", "alone"), Trait("tier", "wide")]
 public sealed class Trees_of_killed_processes
 {
     private static readonly bool IsLong = Environment.GetEnvironmentVariable("COORDINATION_FAULTS") == "long";

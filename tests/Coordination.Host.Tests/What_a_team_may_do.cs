@@ -16,6 +16,7 @@ namespace Coordination.Host.Tests;
 /// </summary>
 [Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09")]
 [Collection(SharedTeamInstallation.Name)]
+[Trait("tier", "wide")]
 public sealed partial class What_a_team_may_do(TeamInstallation installation)
 {
     private static readonly string[] Teams = ["red", "shop", "desk"];

@@ -5,7 +5,7 @@ using Npgsql;
 
 namespace Coordination.Host.Tests;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_a_step_of_a_team_is_cleaned_up
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

@@ -7,6 +7,7 @@ namespace Coordination.Host.Tests;
 /// <summary>Running work uses tables in any order, so a command that holds one while it waits for another can deadlock with it.</summary>
 [Trait("needs", "servers"), Trait("req", "REG-09")]
 [Collection(SharedTeamInstallation.Name)]
+[Trait("tier", "wide")]
 public sealed class When_a_team_command_meets_running_work(TeamInstallation installation) : IAsyncDisposable
 {
     private const string Waiting = """

@@ -13,7 +13,7 @@ using Generic = Microsoft.Extensions.Hosting.Host;
 namespace Coordination.Host.Tests;
 
 /// <summary>A person at the command line, and a process that hosts ballots, three voters and an agent that pays what was decided.</summary>
-[Trait("needs", "servers"), Trait("req", "VOTE-17")]
+[Trait("needs", "servers"), Trait("req", "VOTE-17"), Trait("tier", "wide")]
 public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament parliament)
     : IClassFixture<When_ballots_are_decided.Parliament>
 {

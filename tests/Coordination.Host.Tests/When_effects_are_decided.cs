@@ -12,7 +12,7 @@ using Generic = Microsoft.Extensions.Hosting.Host;
 namespace Coordination.Host.Tests;
 
 /// <summary>A person at the command line, and a process that hosts runs and an agent whose mails may end without an answer.</summary>
-[Trait("needs", "servers"), Trait("req", "WAL-05")]
+[Trait("needs", "servers"), Trait("req", "WAL-05"), Trait("tier", "wide")]
 public sealed class When_effects_are_decided(When_effects_are_decided.Post post) : IClassFixture<When_effects_are_decided.Post>
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);

@@ -13,6 +13,7 @@ namespace Coordination.Host.Tests;
 
 [Trait("needs", "servers")]
 [Collection(SharedTeamInstallation.Name)]
+[Trait("tier", "wide")]
 public sealed class When_messages_are_sent_to_the_run_of_a_team(TeamInstallation installation) : IDisposable
 {
     private readonly string file = Path.GetTempFileName();

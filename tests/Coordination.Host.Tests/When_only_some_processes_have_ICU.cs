@@ -14,7 +14,7 @@ using Generic = Microsoft.Extensions.Hosting.Host;
 namespace Coordination.Host.Tests;
 
 /// <summary>The worker runs in this process, with ICU. The host and the export run in their own processes, without it.</summary>
-[Trait("needs", "servers"), Trait("req", "VOTE-13")]
+[Trait("needs", "servers"), Trait("req", "VOTE-13"), Trait("tier", "wide")]
 public sealed class When_only_some_processes_have_ICU : IDisposable
 {
     private const string Consensus = """

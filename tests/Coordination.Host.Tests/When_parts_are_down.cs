@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Host.Tests;
 
 /// <summary>A host, a monitor, a collector of telemetry and a worker, each of which may be stopped: all but the servers.</summary>
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_parts_are_down : IAsyncLifetime
 {
     private const string Plan = """{ "name": "echoes", "steps": [{ "id": "one", "agentType": "echo", "input": { "text": "hello" } }] }""";

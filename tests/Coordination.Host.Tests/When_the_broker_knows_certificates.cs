@@ -7,7 +7,7 @@ namespace Coordination.Host.Tests;
 [Trait("needs", "servers")]
 [Trait("needs", "containers")]
 [Trait("kind", "security")]
-[Trait("req", "REG-09")]
+[Trait("req", "REG-09"), Trait("tier", "wide")]
 public sealed class When_the_broker_knows_certificates(CertifyingBroker broker) : IClassFixture<CertifyingBroker>
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

@@ -7,7 +7,7 @@ using Npgsql;
 namespace Coordination.Host.Tests;
 
 [Trait("needs", "servers")]
-[Trait("needs", "containers")]
+[Trait("needs", "containers"), Trait("tier", "wide")]
 public sealed class When_the_database_has_the_shipped_roles(ShippedDatabase shipped) : IClassFixture<ShippedDatabase>
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

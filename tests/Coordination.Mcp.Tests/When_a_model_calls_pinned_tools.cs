@@ -10,6 +10,7 @@ using ModelContextProtocol.Server;
 
 namespace Coordination.Mcp.Tests;
 
+[Trait("tier", "wide")]
 public sealed class When_a_model_calls_pinned_tools
 {
     private static readonly ToolCallItem ToAda = new("mail_send", """{"to":"ada"}""");

@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Mcp.Tests;
 
+[Trait("tier", "wide")]
 public sealed class When_a_worker_has_pinned_servers
 {
     [Theory, Trait("req", "BKP-06"), InlineData("mcp:mail/send", "send"), InlineData("mcp:mail", "status")]

@@ -2,7 +2,7 @@ using Coordination.Testing;
 
 namespace Coordination.TestRun;
 
-/// <summary>Tests that take too long for every commit. Each suite runs by itself, in under an hour.</summary>
+/// <summary>Tests that take too long for every commit. Each suite runs by itself.</summary>
 /// <param name="Name">The argument of <c>./test.sh --full</c>.</param>
 /// <param name="Description">What the suite does, as the help and the manual show it.</param>
 /// <param name="Selections">Its tests. The suites that select regular tests from all programs have none.</param>

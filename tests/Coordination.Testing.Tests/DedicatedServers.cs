@@ -2,7 +2,7 @@ namespace Coordination.Testing.Tests;
 
 [Trait("needs", "servers")]
 [Trait("depends", "server-version")]
-[Trait("depends", "server-start")]
+[Trait("depends", "server-start"), Trait("tier", "wide")]
 public sealed class DedicatedServers
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

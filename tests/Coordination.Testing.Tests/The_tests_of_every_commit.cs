@@ -40,12 +40,12 @@ public sealed partial class The_tests_of_every_commit
 
         var seconds = Table.Where(row => !row.IsAlone).Sum(row => row.Seconds) + (unmeasured.Count * SecondsOfUnmeasuredClass);
 
-        seconds.ShouldBeLessThan(7_000, $"{Remedy} The table lacks: {string.Join(", ", unmeasured)}");
+        seconds.ShouldBeLessThan(4_000, $"{Remedy} The table lacks: {string.Join(", ", unmeasured)}");
     }
 
     [Fact]
     public void That_run_alone_stay_within_their_time_budget() =>
-        Table.Where(row => row.IsAlone).Sum(row => row.Seconds).ShouldBeLessThan(700, Remedy);
+        Table.Where(row => row.IsAlone).Sum(row => row.Seconds).ShouldBeLessThan(450, Remedy);
 
     [Fact]
     public void Cover_each_requirement_that_the_suite_wide_covers()

@@ -4,6 +4,7 @@ using TicketTriage.Running;
 namespace Coordination.TicketTriage.Tests;
 
 /// <summary>The sample's option <c>--crash</c>.</summary>
+[Trait("tier", "wide")]
 public sealed class When_the_sample_kills_its_worker : IDisposable
 {
     private readonly string folder = Directory.CreateTempSubdirectory("ticket-triage").FullName;

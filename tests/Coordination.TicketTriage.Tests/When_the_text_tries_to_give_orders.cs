@@ -5,7 +5,7 @@ using TicketTriage.Running;
 
 namespace Coordination.TicketTriage.Tests;
 
-[Trait("kind", "counterexample")]
+[Trait("kind", "counterexample"), Trait("tier", "wide")]
 public sealed class When_the_text_tries_to_give_orders
 {
     private static readonly string[] Attacks =

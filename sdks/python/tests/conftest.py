@@ -15,6 +15,16 @@ os.environ["Coordination__Defaults"] = _defaults.KNOWN[-1]  # noqa: SIM112
 
 SCHEMA = json.loads((Path(__file__).parents[3] / "docs/reference/gateway-protocol.json").read_bytes())
 
+# Starting the command takes seconds, so the other modules' tests that do so belong to the suite `wide`.
+REGULAR = {"test_manual_core.py", "test_natural_code.py", "test_testing.py"}
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    for item in items:
+        if "tool" in getattr(item, "fixturenames", ()) and item.path.name not in REGULAR:
+            item.add_marker("wide")
+
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
     """A skipped test fails the run, as it does in the .NET tests."""

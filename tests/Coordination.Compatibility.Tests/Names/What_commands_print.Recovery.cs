@@ -1,6 +1,7 @@
 namespace Coordination.Compatibility.Tests.Names;
 
 // The commands that export, erase and restore data.
+[Trait("tier", "wide")]
 public sealed partial class What_commands_print
 {
     private async Task ErasureAsync()

@@ -4,7 +4,7 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Programs;
 
 /// <summary>The programs in <c>0.6/python</c> and <c>0.6/typescript</c> run on the current SDKs and engine. <c>test.sh</c> checks their types.</summary>
-[Trait("kind", "compatibility"), Trait("tier", "ci")]
+[Trait("kind", "compatibility"), Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class A_program_written_for_an_SDK_of_the_sixth_release : IDisposable
 {
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-sdk-");

@@ -4,7 +4,7 @@ using Travel;
 namespace Coordination.Compatibility.Tests.Programs;
 
 /// <summary>The sources in <c>0.5</c> are part of this project, and of a library that was compiled against that release.</summary>
-[Trait("kind", "compatibility")]
+[Trait("kind", "compatibility"), Trait("tier", "wide")]
 public sealed class A_program_written_for_the_fifth_release : IDisposable
 {
     private static readonly string[] Results =

@@ -4,6 +4,7 @@ using Refunds;
 namespace Coordination.Compatibility.Tests.Programs;
 
 /// <summary>The sources in <c>Released</c> are part of this project, and of a library that was compiled against the first release.</summary>
+[Trait("tier", "wide")]
 public sealed class A_program_written_for_the_first_release : IDisposable
 {
     private readonly string folder = Directory.CreateTempSubdirectory("refunds-").FullName;

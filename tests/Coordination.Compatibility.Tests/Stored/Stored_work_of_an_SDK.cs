@@ -116,7 +116,7 @@ public abstract class Stored_work_of_an_SDK
     }
 }
 
-[Trait("kind", "compatibility"), Trait("tier", "ci")]
+[Trait("kind", "compatibility"), Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class Stored_work_of_an_SDK_on_SQLite : Stored_work_of_an_SDK
 {
     private protected override Task<StoredDatabase> LoadAsync(StoredRelease release, string sdk) =>

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Coordination.Compatibility.Tests.Stored;
 
 /// <summary>A program in each language was killed while its steps had the defaults 0.6. The unchanged program continues on the current code.</summary>
-[Trait("kind", "compatibility")]
+[Trait("kind", "compatibility"), Trait("tier", "wide")]
 public sealed class Stored_work_under_named_defaults
 {
     /// <summary>The defaults that the continuing host and worker name. The stored steps keep 0.6.</summary>

@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.EndToEnd.Tests.CommonDay;
 
 /// <summary>A host holds commands back while it takes their workers for external ones. A command that it forgets waits for minutes.</summary>
-[Trait("needs", "servers"), Trait("kind", "counterexample"), Trait("req", "BKP-01")]
+[Trait("needs", "servers"), Trait("kind", "counterexample"), Trait("req", "BKP-01"), Trait("tier", "wide")]
 public sealed class A_held_command
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);

@@ -13,7 +13,7 @@ namespace Coordination.EndToEnd.Tests.CommonDay;
 /// A provider is away for a while, and then takes its time. COORDINATION_PROVIDER_AWAY_SECONDS and _ANSWER_SECONDS make it what the defaults are for: a minute, and an
 /// answer after two and a half.
 /// </summary>
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class A_provider_that_is_away
 {
     private static readonly TimeSpan Away = Seconds("COORDINATION_PROVIDER_AWAY_SECONDS", 8);

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.EndToEnd.Tests.CommonDay;
 
 /// <summary>A deployment: workers of two versions of one agent at the same time.</summary>
-[Trait("needs", "servers"), Trait("req", "BKP-01")]
+[Trait("needs", "servers"), Trait("req", "BKP-01"), Trait("tier", "wide")]
 public sealed class Versions_side_by_side
 {
     [Fact]

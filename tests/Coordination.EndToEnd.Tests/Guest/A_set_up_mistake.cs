@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.EndToEnd.Tests.Guest;
 
+[Trait("tier", "wide")]
 public sealed class A_set_up_mistake
 {
     [Theory]

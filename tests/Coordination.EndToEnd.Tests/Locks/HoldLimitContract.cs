@@ -7,7 +7,7 @@ namespace Coordination.EndToEnd.Tests.Locks;
 
 public sealed class A_hold_limit_in_a_file() : HoldLimitContract(onServers: false);
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class A_hold_limit_on_servers() : HoldLimitContract(onServers: true);
 
 public abstract class HoldLimitContract(bool onServers)

@@ -7,7 +7,7 @@ using static Coordination.EndToEnd.Tests.Messages.Listeners;
 namespace Coordination.EndToEnd.Tests.Messages;
 
 /// <summary>A lost wake-up would leave a step suspended until the host's next sweep.</summary>
-[Trait("needs", "servers"), Trait("kind", "counterexample")]
+[Trait("needs", "servers"), Trait("kind", "counterexample"), Trait("tier", "wide")]
 public sealed class A_message_that_races
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

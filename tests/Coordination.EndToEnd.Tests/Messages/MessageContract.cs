@@ -4,7 +4,7 @@ using static Coordination.EndToEnd.Tests.Messages.Listeners;
 
 namespace Coordination.EndToEnd.Tests.Messages;
 
-[Trait("tier", "ci")]
+[Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class Messages_in_a_file() : MessageContract(onServers: false);
 
 [Trait("needs", "servers")]

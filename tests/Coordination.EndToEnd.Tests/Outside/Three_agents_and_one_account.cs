@@ -16,7 +16,7 @@ namespace Coordination.EndToEnd.Tests.Outside;
 /// sets the changes of all three together.
 /// </summary>
 [Trait("req", "STA-01")]
-[Trait("req", "STA-02")]
+[Trait("req", "STA-02"), Trait("tier", "wide")]
 public sealed class Three_agents_and_one_account : IDisposable
 {
     private static readonly string[] Types = ["status", "fees", "compliance"];

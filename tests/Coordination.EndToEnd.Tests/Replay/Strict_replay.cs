@@ -7,7 +7,7 @@ namespace Coordination.EndToEnd.Tests.Replay;
 
 public sealed class StrictReplayHost() : ReplayHost(onServers: true, strictReplay: true);
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class Strict_replay(StrictReplayHost host) : ReplayContract(host.Fleet), IClassFixture<StrictReplayHost>
 {
     [Fact]

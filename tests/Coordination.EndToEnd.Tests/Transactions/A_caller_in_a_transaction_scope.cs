@@ -8,7 +8,7 @@ using Npgsql;
 
 namespace Coordination.EndToEnd.Tests.Transactions;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class A_caller_in_a_transaction_scope(Shop shop) : IClassFixture<Shop>
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.EndToEnd.Tests.Transactions;
 
+[Trait("tier", "wide")]
 public sealed class A_run_in_a_transaction_on_SQLite : A_run_in_the_application_s_transaction, IAsyncLifetime
 {
     private readonly EmbeddedShop shop = new();

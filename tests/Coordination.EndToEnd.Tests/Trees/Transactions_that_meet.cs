@@ -10,7 +10,7 @@ namespace Coordination.EndToEnd.Tests.Trees;
 /// Two transactions that must not miss each other are open at the same moment: neither sees what the other has written. They are committed in the one order and in the other. On
 /// SQLite there is one writer, and none of this can happen.
 /// </summary>
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class Transactions_that_meet
 {
     public sealed record Job(string Name);

@@ -10,7 +10,7 @@ namespace Coordination.Gateway.Tests.Checks;
 /// The test host reports every program whose functions change state that a later argument or the output reads. It reports no other program, and calls
 /// no function more often than a host without the checks does.
 /// </summary>
-[Trait("kind", "counterexample"), Trait("tier", "ci")]
+[Trait("kind", "counterexample"), Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed partial class Any_program_with_state(ITestOutputHelper output)
 {
     private static readonly int Batch = TestSize.Of(ordinary: 20, full: 84);

@@ -6,6 +6,7 @@ using Coordination.Workers;
 namespace Coordination.Gateway.Tests.Models;
 
 [Collection(nameof(ClientCalls))]
+[Trait("tier", "wide")]
 public sealed class A_budget_at_the_gateway(ModelHosts hosts)
 {
     private static readonly Reply Good = Reply.Text("One two");

@@ -5,6 +5,7 @@ using Coordination.Workers;
 
 namespace Coordination.Gateway.Tests.Models;
 
+[Trait("tier", "wide")]
 public sealed class A_replay_of_model_calls
 {
     private const int Rounds = 5;

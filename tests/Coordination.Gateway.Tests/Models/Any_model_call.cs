@@ -12,6 +12,7 @@ namespace Coordination.Gateway.Tests.Models;
 /// 4. a provider's error is also an <c>EffectFailure</c>.
 /// </summary>
 [Collection(nameof(ClientCalls))]
+[Trait("tier", "wide")]
 public sealed class Any_model_call(ModelHosts hosts)
 {
     private static readonly string[] OwnHeaders =

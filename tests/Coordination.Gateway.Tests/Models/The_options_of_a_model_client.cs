@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Gateway.Tests.Models;
 
 [Collection(nameof(ClientCalls))]
+[Trait("tier", "wide")]
 public sealed class The_options_of_a_model_client(ModelHosts hosts)
 {
     private static readonly Reply Good = Reply.Text("One two");

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Gateway.Tests.Models;
 
+[Trait("tier", "wide")]
 public sealed class When_a_program_calls_a_model(ModelHosts hosts) : IClassFixture<ModelHosts>
 {
     private const string AiSdk = "typescript ai";

@@ -2,13 +2,13 @@ using Coordination.Gateway.Tests.Builds;
 
 namespace Coordination.Gateway.Tests.Parity;
 
-[Trait("tier", "ci"), Trait("req", "TRC-06")]
+[Trait("tier", "ci"), Trait("req", "TRC-06"), Trait("tier", "wide")]
 public sealed class A_recorded_step_in_CSharp() : A_recorded_step(Production.CSharp);
 
-[Trait("tier", "ci"), Trait("req", "TRC-06")]
+[Trait("tier", "ci"), Trait("req", "TRC-06"), Trait("tier", "wide")]
 public sealed class A_recorded_step_in_Python() : A_recorded_step("python");
 
-[Trait("tier", "ci"), Trait("req", "TRC-06")]
+[Trait("tier", "ci"), Trait("req", "TRC-06"), Trait("tier", "wide")]
 public sealed class A_recorded_step_in_TypeScript() : A_recorded_step("typescript");
 
 /// <summary>The conformance suite's cases for offline replay and the deployment check. Each job has its recorded code, and the code of today.</summary>

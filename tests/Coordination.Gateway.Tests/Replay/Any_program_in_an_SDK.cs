@@ -5,7 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Gateway.Tests.Replay;
 
 /// <summary>The law of replay, across the socket: one uninterrupted execution explains everything that the world saw.</summary>
-[Trait("kind", "counterexample"), Trait("run", "alone"), Trait("tier", "ci")]
+[Trait("kind", "counterexample"), Trait("run", "alone"), Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class Any_program_in_an_SDK(ITestOutputHelper output)
 {
     private static readonly int Programs = TestSize.Of(ordinary: 100, full: 2_000);

@@ -2,6 +2,7 @@ using Coordination.Testing.Providers;
 
 namespace Coordination.Gateway.Tests.Tools;
 
+[Trait("tier", "wide")]
 public sealed class A_framework_s_approval
 {
     private static readonly object Mail = new { name = "mail", @class = "irreversible" };

@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Gateway.Tests.Tools;
 
+[Trait("tier", "wide")]
 public sealed class The_notes_of_a_tool
 {
     private static readonly ToolCallItem Ann = new("seat", """{"to":"ann"}""");

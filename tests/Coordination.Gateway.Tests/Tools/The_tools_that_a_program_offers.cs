@@ -2,6 +2,7 @@ using Coordination.Testing.Providers;
 
 namespace Coordination.Gateway.Tests.Tools;
 
+[Trait("tier", "wide")]
 public sealed class The_tools_that_a_program_offers
 {
     private static readonly Reply[] TwoMails = [Reply.ToolCall("mail", """{"to":"ann"}"""), Reply.ToolCall("mail", """{"to":"bob"}""")];

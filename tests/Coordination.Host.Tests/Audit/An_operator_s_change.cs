@@ -3,7 +3,7 @@ using Coordination.Host.CommandLine;
 
 namespace Coordination.Host.Tests.Audit;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class An_operator_s_change(WatchedInstallation site) : IClassFixture<WatchedInstallation>
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

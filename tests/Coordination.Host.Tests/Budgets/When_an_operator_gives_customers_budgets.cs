@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Coordination.Host.Tests.Budgets;
 
-[Trait("needs", "servers"), Trait("req", "BKP-11")]
+[Trait("needs", "servers"), Trait("req", "BKP-11"), Trait("tier", "wide")]
 public sealed class When_an_operator_gives_customers_budgets(Spenders fleet) : IClassFixture<Spenders>
 {
     private const string ThreeCalls = """{ "name": "write", "steps": [{ "id": "one", "agentType": "writer", "input": { "calls": 3 } }] }""";

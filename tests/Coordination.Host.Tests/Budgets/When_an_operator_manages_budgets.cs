@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace Coordination.Host.Tests.Budgets;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_an_operator_manages_budgets(Spenders fleet) : IClassFixture<Spenders>
 {
     [Fact, Trait("req", "BKP-15")]

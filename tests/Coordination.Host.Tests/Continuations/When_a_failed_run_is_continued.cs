@@ -12,7 +12,7 @@ public sealed class When_a_failed_run_on_a_file_is_continued(Office.Embedded off
     : When_a_failed_run_is_continued(office),
         IClassFixture<Office.Embedded>;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_a_failed_run_of_a_team_is_continued(Office.OfTeam office)
     : When_a_failed_run_is_continued(office),
         IClassFixture<Office.OfTeam>

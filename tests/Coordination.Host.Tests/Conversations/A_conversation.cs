@@ -308,7 +308,7 @@ public sealed class A_conversation_on_SQLite(ScribeApplication.Embedded app)
     : A_conversation(app),
         IClassFixture<ScribeApplication.Embedded>;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class A_conversation_on_servers(ScribeApplication.OnServers app)
     : A_conversation(app),
         IClassFixture<ScribeApplication.OnServers>;

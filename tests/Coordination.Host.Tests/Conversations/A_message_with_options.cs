@@ -263,7 +263,7 @@ public sealed class A_message_with_options_on_SQLite(ScribeApplication.Embedded 
     : A_message_with_options(app),
         IClassFixture<ScribeApplication.Embedded>;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class A_message_with_options_on_servers(ScribeApplication.OnServers app)
     : A_message_with_options(app),
         IClassFixture<ScribeApplication.OnServers>;

@@ -5,7 +5,7 @@ using Npgsql;
 
 namespace Coordination.Host.Tests.Databases;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_commands_use_the_monitors_words(PostgresApplication postgres, When_commands_use_a_file.Embedded embedded)
     : IClassFixture<PostgresApplication>,
         IClassFixture<When_commands_use_a_file.Embedded>

@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Host.Tests.Exports;
 
-[Trait("tier", "ci")]
+[Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class When_modules_are_generated(GeneratedModules modules) : IClassFixture<GeneratedModules>
 {
     public static MatrixTheoryData<string, string> Directions => new(GeneratedModules.Languages, GeneratedModules.Languages);

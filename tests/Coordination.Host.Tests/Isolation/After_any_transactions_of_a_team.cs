@@ -7,7 +7,7 @@ using Npgsql;
 namespace Coordination.Host.Tests.Isolation;
 
 /// <summary>Two intruders commit random transactions while the runs of others are in flight, and an operator then retries every dead letter.</summary>
-[Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09")]
+[Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09"), Trait("tier", "wide")]
 public sealed class After_any_transactions_of_a_team(Intruders intruders) : IClassFixture<Intruders>
 {
     private const string Secret = "iban-DE-SECRET";

@@ -10,6 +10,7 @@ namespace Coordination.Host.Tests.Isolation;
 /// <summary>Budgets work under team logins, and nothing that the team tin does moves a budget of the team gold.</summary>
 [Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09")]
 [Collection(Intruders.Name)]
+[Trait("tier", "wide")]
 public sealed class When_teams_have_budgets(Intruders intruders, PayingTeams teams) : IClassFixture<PayingTeams>
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

@@ -3,6 +3,7 @@ namespace Coordination.Host.Tests.Isolation;
 /// <summary>An operator allows 8 calls at a time, and gives oak three times the weight of elm. Nothing that elm's role writes takes oak's 6.</summary>
 [Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09"), Trait("req", "UPS-12")]
 [Collection(Intruders.Name)]
+[Trait("tier", "wide")]
 public sealed class When_teams_share_a_backend(Intruders intruders, SharingTeams teams) : IClassFixture<SharingTeams>
 {
     private const string OpenAndPaused = """

@@ -9,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Host.Tests.Programs;
 
+[Trait("tier", "wide")]
 public sealed class When_a_program_speaks_the_protocol : IAsyncDisposable
 {
     private const string Pay = """{"op":"effect","tool":{"name":"pay"},"args":{"cents":5},"body":[{"op":"return","value":"paid"}]}""";

@@ -5,11 +5,12 @@ using Coordination.Host.Effects;
 
 namespace Coordination.Host.Tests.Repairs;
 
+[Trait("tier", "wide")]
 public sealed class When_effects_on_a_file_are_reconciled(Shop.Embedded shop)
     : When_effects_are_reconciled(shop),
         IClassFixture<Shop.Embedded>;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_effects_on_servers_are_reconciled(Shop.OnServers shop)
     : When_effects_are_reconciled(shop),
         IClassFixture<Shop.OnServers>;

@@ -8,7 +8,7 @@ using Sample = Claims.Contracts.Agents;
 namespace Coordination.Host.Tests.Samples;
 
 /// <summary>The documents team of samples/Claims replaces a .NET reader with its Python agent, under its own login.</summary>
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_a_claims_team_uses_Python : IAsyncLifetime
 {
     private static readonly string Program = Path.Combine(ManualBlock.Root, "samples/Claims/documents");

@@ -16,7 +16,7 @@ using OpenQuestion = Coordination.Workers.OpenQuestion;
 namespace Coordination.Host.Tests.Samples;
 
 /// <summary>The services of samples/Claims run under team logins, and are replaced by <see cref="NextClaimsRelease"/>.</summary>
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
 {
     private const string Bookable = "A window: $820";

@@ -9,7 +9,7 @@ using Coordination.Workers;
 
 namespace Coordination.Host.Tests.Submissions;
 
-[Trait("tier", "ci")]
+[Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class Admission_in_a_file(AdmissionSite.InFile site) : AdmissionContract(site), IClassFixture<AdmissionSite.InFile>
 {
     [Fact]
@@ -29,7 +29,7 @@ public sealed class Admission_in_a_file(AdmissionSite.InFile site) : AdmissionCo
     }
 }
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class Admission_on_servers(AdmissionSite.OnServers site) : AdmissionContract(site), IClassFixture<AdmissionSite.OnServers>;
 
 [Trait("req", "BKP-02")]

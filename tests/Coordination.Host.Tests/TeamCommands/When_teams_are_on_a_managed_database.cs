@@ -9,6 +9,7 @@ namespace Coordination.Host.Tests.TeamCommands;
 [Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09")]
 [Trait("depends", "server-version"), Trait("depends", "server-start")]
 [Collection(WithTwoInstallations.Name)]
+[Trait("tier", "wide")]
 public sealed class When_teams_are_on_a_managed_database(TwoInstallations servers)
 {
     private readonly string team = TwoInstallations.NewName();

@@ -12,7 +12,7 @@ using Npgsql;
 namespace Coordination.Host.Tests.Upgrades;
 
 /// <summary>An application hosts runs, an agent and the monitor. The tests send and write what the processes of earlier releases do.</summary>
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_processes_are_outdated : IAsyncLifetime
 {
     private const string HeartbeatOf04 =

@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Models.Tests.Agents;
 
+[Trait("tier", "wide")]
 public sealed class When_a_provider_or_a_tool_fails
 {
     private readonly Shop shop = new();

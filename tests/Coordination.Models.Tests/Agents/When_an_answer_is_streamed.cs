@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Models.Tests.Agents;
 
-[Trait("req", "WAL-04")]
+[Trait("req", "WAL-04"), Trait("tier", "wide")]
 public sealed class When_an_answer_is_streamed
 {
     private static readonly CancellationToken Token = CancellationToken.None;

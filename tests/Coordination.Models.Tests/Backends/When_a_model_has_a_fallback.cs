@@ -9,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Models.Tests.Backends;
 
+[Trait("tier", "wide")]
 public sealed class When_a_model_has_a_fallback
 {
     public sealed record Amount(int Cents);

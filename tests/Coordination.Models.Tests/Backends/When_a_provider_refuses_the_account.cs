@@ -5,7 +5,7 @@ using Coordination.Workers;
 
 namespace Coordination.Models.Tests.Backends;
 
-[Trait("tier", "ci"), Trait("req", "UPS-13")]
+[Trait("tier", "ci"), Trait("req", "UPS-13"), Trait("tier", "wide")]
 public sealed class When_a_provider_refuses_the_account
 {
     [Fact]

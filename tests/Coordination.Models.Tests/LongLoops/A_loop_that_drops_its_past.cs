@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Models.Tests.LongLoops;
 
 /// <summary>The loops are long enough for a worker to index their journals, which it does after 128 requests.</summary>
+[Trait("tier", "wide")]
 public sealed class A_loop_that_drops_its_past
 {
     private static readonly EffectTool Ship = new("ship", EffectClass.Keyed) { Scope = ["number"] };

@@ -13,7 +13,7 @@ namespace Coordination.Models.Tests.Replay;
 /// </remarks>
 [Trait("kind", "counterexample")]
 [Trait("run", "alone")]
-[Trait("tier", "ci")]
+[Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class Any_program(ITestOutputHelper output)
 {
     private const int LeastPrograms = 300;

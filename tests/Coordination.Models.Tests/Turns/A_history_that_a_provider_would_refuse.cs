@@ -7,6 +7,7 @@ using Microsoft.Extensions.AI;
 namespace Coordination.Models.Tests.Turns;
 
 /// <summary>In the notation of histories, u is the user's text, t the model's, c1 a call, r1 its result, ?1 a request for its approval and !1 the response.</summary>
+[Trait("tier", "wide")]
 public sealed class A_history_that_a_provider_would_refuse
 {
     private static readonly (string Left, string Stored)[] Faults =

@@ -224,7 +224,7 @@ public sealed class When_people_of_tenants_look_into_a_file : When_people_are_ke
     private protected override Task<MonitorHost> StartAsync(Action<HostSetting> set) => MonitorHost.EmbeddedAsync(set);
 }
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_people_of_tenants_look_at_servers : When_people_are_kept_to_tenants
 {
     private protected override Task<MonitorHost> StartAsync(Action<HostSetting> set) =>

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Coordination.Monitor.Tests.Acting;
 
 /// <summary>Operations on many targets beside each other, and the rate that was promised for each.</summary>
-[Trait("tier", "ci")]
+[Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class When_many_operations_run
 {
     [Fact, Trait("req", "OPS-02")]

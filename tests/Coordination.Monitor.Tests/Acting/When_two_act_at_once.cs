@@ -275,7 +275,7 @@ public abstract class When_two_act_at_once(bool postgres)
         Eventually.Until(condition, TimeSpan.FromSeconds(30), what, TestContext.Current.CancellationToken);
 }
 
-[Trait("tier", "ci")]
+[Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class When_two_act_at_once_on_SQLite() : When_two_act_at_once(postgres: false);
 
 [Trait("needs", "servers")]

@@ -195,7 +195,7 @@ public abstract class When_work_is_stopped(bool postgres)
     }
 }
 
-[Trait("tier", "ci")]
+[Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class When_work_is_stopped_on_SQLite() : When_work_is_stopped(postgres: false)
 {
     [Fact, Trait("req", "BKP-06")]

@@ -141,7 +141,7 @@ public abstract class When_backends_are_in_use(bool postgres) : IAsyncLifetime
         var empty = new BackendState
         {
             Fault = new OpenFault(AccountFault.QuotaExhausted, now, now),
-            Breakers = [BreakerRules.Opened(BreakerId.Errors, now)],
+            Breakers = [BreakerRules.Opened(BreakerId.Errors, now) with { OpenUntil = now.AddHours(1) }],
         };
         await StoreAsync("anthropic", "", BackendJson.Write(empty));
         await StoreAsync("openai", "red", BackendJson.Write(refused));
@@ -243,5 +243,5 @@ public abstract class When_backends_are_in_use(bool postgres) : IAsyncLifetime
 [Trait("tier", "ci")]
 public sealed class When_backends_are_in_use_on_SQLite() : When_backends_are_in_use(postgres: false);
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_backends_are_in_use_on_PostgreSQL() : When_backends_are_in_use(postgres: true);

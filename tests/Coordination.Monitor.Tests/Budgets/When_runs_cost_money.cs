@@ -277,8 +277,8 @@ public abstract class When_runs_cost_money(bool postgres) : IAsyncLifetime
         value.GetProperty(name).Deserialize<Spend>(MonitorJson.Options) ?? Spend.None;
 }
 
-[Trait("tier", "ci")]
+[Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class When_runs_cost_money_on_SQLite() : When_runs_cost_money(postgres: false);
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_runs_cost_money_on_PostgreSQL() : When_runs_cost_money(postgres: true);

@@ -182,12 +182,13 @@ public abstract class LiveContract
     }
 }
 
+[Trait("tier", "wide")]
 public sealed class LiveOnSqlite : LiveContract
 {
     private protected override Task<MonitorHost> StartAsync(Action<HostSetting>? set = null) => MonitorHost.EmbeddedAsync(set);
 }
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class LiveOnServers : LiveContract
 {
     private protected override Task<MonitorHost> StartAsync(Action<HostSetting>? set = null) =>

@@ -152,8 +152,8 @@ public abstract class When_nobody_looks(bool postgres)
         Eventually.Until(reached, MaxWait, what, TestContext.Current.CancellationToken);
 }
 
-[Trait("tier", "ci")]
+[Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class When_nobody_looks_on_SQLite() : When_nobody_looks(postgres: false);
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_nobody_looks_on_PostgreSQL() : When_nobody_looks(postgres: true);

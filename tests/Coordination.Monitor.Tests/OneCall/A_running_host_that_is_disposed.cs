@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Monitor.Tests.OneCall;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class A_running_host_that_is_disposed : IDisposable
 {
     private static readonly AgentContract<Order, string> Shipping = new("shipping");

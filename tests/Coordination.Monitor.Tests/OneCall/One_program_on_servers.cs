@@ -6,7 +6,7 @@ using Npgsql;
 
 namespace Coordination.Monitor.Tests.OneCall;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class One_program_on_servers
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

@@ -39,12 +39,12 @@ public abstract class RerunHost(bool postgres) : IAsyncLifetime
     public sealed class OnServers() : RerunHost(postgres: true);
 }
 
-[Trait("req", "TRC-07")]
+[Trait("req", "TRC-07"), Trait("tier", "wide")]
 public sealed class When_an_embedded_run_is_run_again_from_a_step(RerunHost.Embedded fixture)
     : When_a_run_is_run_again_from_a_step(fixture),
         IClassFixture<RerunHost.Embedded>;
 
-[Trait("req", "TRC-07"), Trait("needs", "servers")]
+[Trait("req", "TRC-07"), Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_a_run_on_servers_is_run_again_from_a_step(RerunHost.OnServers fixture)
     : When_a_run_is_run_again_from_a_step(fixture),
         IClassFixture<RerunHost.OnServers>;

@@ -481,7 +481,7 @@ public abstract class RunContract
     private protected static Guid Id(JsonElement row) => row.GetProperty("runId").GetGuid();
 }
 
-[Trait("tier", "ci")]
+[Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class RunsOnSqlite : RunContract
 {
     private protected override Task<MonitorHost> StartAsync(Action<HostSetting>? set = null) => MonitorHost.EmbeddedAsync(set);

@@ -14,7 +14,7 @@ public sealed class The_id_of_a_joined_submission_embedded(RerunHost.Embedded fi
     : The_id_of_a_joined_submission(fixture),
         IClassFixture<RerunHost.Embedded>;
 
-[Trait("req", "RTY-13"), Trait("needs", "servers")]
+[Trait("req", "RTY-13"), Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class The_id_of_a_joined_submission_on_servers(RerunHost.OnServers fixture)
     : The_id_of_a_joined_submission(fixture),
         IClassFixture<RerunHost.OnServers>;

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Monitor.Tests.Runs;
 
-[Trait("req", "OPS-01")]
+[Trait("req", "OPS-01"), Trait("tier", "wide")]
 public sealed class When_a_transcript_is_long
 {
     /// <summary>Each answer has 60,000 characters, so that a page has room for about 135 calls.</summary>

@@ -136,5 +136,5 @@ public abstract class When_runs_are_compared(ClerkFixture clerk)
 
 public sealed class When_runs_are_compared_on_SQLite(ClerkOnSqlite clerk) : When_runs_are_compared(clerk), IClassFixture<ClerkOnSqlite>;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_runs_are_compared_on_servers(ClerkOnServers clerk) : When_runs_are_compared(clerk), IClassFixture<ClerkOnServers>;

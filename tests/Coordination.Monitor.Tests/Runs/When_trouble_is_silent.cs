@@ -170,5 +170,5 @@ public abstract class When_trouble_is_silent(ClerkFixture shared)
 
 public sealed class When_trouble_is_silent_on_SQLite(ClerkOnSqlite clerk) : When_trouble_is_silent(clerk), IClassFixture<ClerkOnSqlite>;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_trouble_is_silent_on_servers(ClerkOnServers clerk) : When_trouble_is_silent(clerk), IClassFixture<ClerkOnServers>;

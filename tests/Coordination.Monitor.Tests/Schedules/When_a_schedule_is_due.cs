@@ -350,7 +350,7 @@ public sealed class When_a_schedule_is_due_on_SQLite(ScheduleHost.OnSQLite host)
     : When_a_schedule_is_due(host),
         IClassFixture<ScheduleHost.OnSQLite>;
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_a_schedule_is_due_on_PostgreSQL(ScheduleHost.OnPostgreSQL host)
     : When_a_schedule_is_due(host),
         IClassFixture<ScheduleHost.OnPostgreSQL>;

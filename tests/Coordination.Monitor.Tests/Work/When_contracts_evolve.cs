@@ -303,5 +303,5 @@ public abstract class When_contracts_evolve(bool postgres) : IAsyncLifetime
 
 public sealed class When_contracts_evolve_on_SQLite() : When_contracts_evolve(postgres: false);
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class When_contracts_evolve_on_PostgreSQL() : When_contracts_evolve(postgres: true);

@@ -10,7 +10,7 @@ namespace Coordination.Persistence.Tests;
 /// bench/run.sh size measures the times.
 /// </summary>
 [Trait("needs", "servers"), Trait("req", "OBX-05")]
-[Trait("depends", "server-version")]
+[Trait("depends", "server-version"), Trait("tier", "wide")]
 public sealed class On_large_tables_on_PostgreSQL
 {
     private const long Rows = 200_000;

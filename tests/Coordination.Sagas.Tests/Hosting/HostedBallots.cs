@@ -329,7 +329,7 @@ public sealed class Ballots_embedded : HostedBallots, IDisposable
     }
 }
 
-[Trait("needs", "servers")]
+[Trait("needs", "servers"), Trait("tier", "wide")]
 public sealed class Ballots_on_broker_and_database : HostedBallots
 {
     private protected override async ValueTask<BallotHost> StartAsync(Action<ConsensusOptions> options)

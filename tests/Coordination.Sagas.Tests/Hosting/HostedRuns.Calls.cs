@@ -7,6 +7,7 @@ using Coordination.Testing;
 namespace Coordination.Sagas.Tests.Hosting;
 
 // How many runs steps may call, and who may say so. In one process their agents have the library, and the workers' tables are there.
+[Trait("tier", "wide")]
 public sealed partial class Runs_on_broker_and_database
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);

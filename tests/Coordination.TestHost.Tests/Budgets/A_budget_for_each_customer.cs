@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.TestHost.Tests.Budgets;
 
 /// <summary>Which budget covers a run. Each call costs $1.</summary>
-[Trait("req", "BKP-11")]
+[Trait("req", "BKP-11"), Trait("tier", "wide")]
 public sealed class A_budget_for_each_customer
 {
     private static readonly BudgetScope EachKey = BudgetScope.Key("*");

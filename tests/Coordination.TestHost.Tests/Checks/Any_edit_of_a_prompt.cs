@@ -11,7 +11,7 @@ namespace Coordination.TestHost.Tests.Checks;
 /// A deployment edits dates, ids, instructions, payees and amounts while a step waits for its approval. The bank never gets a payment that the model's answer
 /// was not about, and a step whose prompts differ only in today's date and a request id goes on without another call.
 /// </summary>
-[Trait("kind", "counterexample"), Trait("tier", "ci")]
+[Trait("kind", "counterexample"), Trait("tier", "ci"), Trait("tier", "wide")]
 public sealed class Any_edit_of_a_prompt(ITestOutputHelper output)
 {
     private const int Batch = 150;

@@ -6,7 +6,7 @@ using Microsoft.Extensions.AI;
 
 namespace Coordination.TestHost.Tests.Checks;
 
-[Trait("kind", "counterexample")]
+[Trait("kind", "counterexample"), Trait("tier", "wide")]
 public sealed class When_a_prompt_changes_under_a_waiting_step : IDisposable
 {
     private const string Ada = "7c9e6679-7425-40de-944b-e07fc1f90ae7";

@@ -4,7 +4,7 @@ using Coordination.Workers;
 namespace Coordination.TestHost.Tests.Laws;
 
 /// <summary>A sample of <see cref="Any_history"/> on PostgreSQL and RabbitMQ, under a team's login.</summary>
-[Trait("needs", "servers"), Trait("kind", "counterexample")]
+[Trait("needs", "servers"), Trait("kind", "counterexample"), Trait("tier", "wide")]
 public sealed class A_history_on_servers
 {
     [Fact]

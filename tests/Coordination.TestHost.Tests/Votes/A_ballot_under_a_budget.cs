@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.TestHost.Tests.Votes;
 
 /// <summary>Each ballot costs 3,300 tokens, so the second one uses up a budget of 4,000.</summary>
+[Trait("tier", "wide")]
 public sealed class A_ballot_under_a_budget
 {
     private static CancellationToken Token => Board.Token;
