@@ -113,7 +113,7 @@ test('every diagram is drawn, and again in the dark', async () => {
   assert.ok(pages.length > 0)
   for (const address of pages) {
     const page = await open(address.replace(/md$/, 'html'))
-    const node = page.locator('.diagram').last().locator('svg .node').first()
+    const node = page.locator('.diagram').last().locator('svg :is(.node, .actor)').first()
     await node.waitFor()
     if (address !== pages.at(-1)) continue
     const light = await page.locator('.diagram svg').first().getAttribute('id')
