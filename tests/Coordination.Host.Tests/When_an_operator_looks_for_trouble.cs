@@ -34,7 +34,8 @@ public sealed class When_an_operator_looks_for_trouble
         await Eventually.Until(async () => (await runs.GetAgentTypesAsync(Cancel)).Count == 4, MaxWait, "the agents", Cancel);
         var (payment, held, reading) = (await SubmitAsync("payer"), await SubmitAsync("changed"), await SubmitAsync("archivist"));
         await runs.WaitAsync(await SubmitAsync("failing"), MaxWait, Cancel);
-        await runs.WaitAsync(reading, MaxWait, Cancel);
+        var read = await runs.WaitAsync(reading, MaxWait, Cancel);
+        read.Status.ShouldBe("completed", $"{read.Reason}: {read.Detail}");
         foreach (var run in new[] { payment, held })
             await Eventually.Until(
                 async () => (await TypeAsync("runs", "show", $"{run}", "--json")).Out.Contains("questionId"),
