@@ -29,7 +29,7 @@ bsdtar with apt-get, and PowerShell into artifacts/powershell unless COORDINATIO
 
   --check         what to run before a commit, in about five minutes: formatting, an incremental build of every project, the
                   tests of the code's structure and of the manual's pages, and every other quick test that needs no server
-  --all           every test except the extended suites, in 20 to 45 minutes on two cores; the servers are chosen as for the short run
+  --all           every test except the extended suites, in about an hour on two slow cores; the servers are chosen as for the short run
   --containers    --all in containers; fails without a Docker engine
   --native        --all on private server processes, without the tests that need containers
   --both          --all in containers, and on private processes the tests that depend on a server's version or start
