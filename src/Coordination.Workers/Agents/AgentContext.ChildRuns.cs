@@ -166,6 +166,7 @@ public abstract partial class AgentContext
     private async Task<RunInfo> AwaitChildAsync(PendingCall call, RunPlan plan, bool checksCompensation, bool isOnce, bool isVote)
     {
         var (name, scheduler) = (call.Request.Name, Session.Scheduler);
+        call.IsVote = isVote;
         lock (scheduler.Gate)
         {
             if (

@@ -68,6 +68,9 @@ internal abstract class PendingCall(RequestState entry, CancellationToken token)
     /// <summary>The tasks that depend on this call, and that <see cref="RaceLosers"/> has seen in a race.</summary>
     public HashSet<Task>? Awaited { get; set; }
 
+    /// <summary>Whether the call is a child run that only holds a ballot, and therefore has no acts.</summary>
+    public bool IsVote { get; set; }
+
     /// <summary>Whether a gateway's program has reported that the call has lost a race.</summary>
     public bool IsReportedLost { get; set; }
 

@@ -361,7 +361,9 @@ internal sealed partial class ScopeScheduler
         {
             Value = call.Value,
             Threw = call.Error is not null,
-            IsUnseen = call is { Request.Kind: RequestKind.ChildRun, Error: null, HasLostToChild: false } && RaceLosers.HasLost(call),
+            IsUnseen =
+                call is { Request.Kind: RequestKind.ChildRun, IsVote: false, Error: null, HasLostToChild: false }
+                && RaceLosers.HasLost(call),
             Failure = call.Error is EffectFailure failure ? RecordedFailure.Of(failure) : null,
             CancelledAfterMs = call is { Error: OperationCanceledException, CallerToken.IsCancellationRequested: true }
                 ? (int)(Step.Elapsed - startedAt).TotalMilliseconds

@@ -34,6 +34,10 @@ public sealed class Any_program(ITestOutputHelper output)
     public async Task That_nests_checkpoint_loops_keeps_the_values_after_the_inner_loop() =>
         (await new Trial(156, Hops.None, isStrict: false).RunAsync()).ShouldBeTrue();
 
+    [Theory, InlineData(166, Hops.None), InlineData(555, Hops.None), InlineData(438, Hops.Named), InlineData(578, Hops.Named)]
+    public async Task That_races_a_vote_in_code_which_a_replay_skips_may_act_afterwards(int seed, Hops hops) =>
+        (await new Trial(seed, hops, isStrict: true).RunAsync()).ShouldBeTrue();
+
     [Theory, InlineData(408), InlineData(443), InlineData(699), InlineData(1185), InlineData(1377)]
     public async Task That_has_checkpoints_in_branches_or_functions_never_shows_a_starting_value_again(int seed)
     {

@@ -117,7 +117,7 @@ internal sealed class UnsettledChildren(EffectSession session)
             return $"has left acts that stand or may stand: {string.Join("; ", acts.Take(MaxNamed))}";
         }
 
-        if (seen is [.., { Completion.IsUnseen: true }] && !votes.ContainsKey(name))
+        if (seen is [.., { Completion.IsUnseen: true }])
         {
             return "has lost a race, and has completed while the code did not await it";
         }
