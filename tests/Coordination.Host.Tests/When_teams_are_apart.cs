@@ -202,7 +202,9 @@ public sealed class When_teams_are_apart(TeamInstallation installation)
             run
         );
 
-        await installation.StoreAsync("red", order);
+        // A running program of the team could claim the row before the host, and postpone it each time the broker refuses it.
+        await installation.AddAsync("absent", "--agents", "absent-work");
+        await installation.StoreAsync("absent", order);
 
         (await installation.ParkedAsync(order)).Reason.ShouldBe(ReasonCode.SenderMismatch);
         installation.Open(run);

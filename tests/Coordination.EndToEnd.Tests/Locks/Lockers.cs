@@ -101,6 +101,23 @@ internal sealed class Lockers : IAsyncDisposable
 
     public Task<RunInfo> EndAsync(Guid run) => Runs.WaitAsync(run, Soon, Token);
 
+    /// <summary>Waits for all runs of the store. The deadline applies to progress, because the total time depends on the machine.</summary>
+    public async Task<RunInfo[]> EndInTurnsAsync(IEnumerable<Task<Guid>> submissions)
+    {
+        var runs = await Task.WhenAll(submissions);
+        for (var ended = 0L; ended < runs.Length; )
+        {
+            var before = ended;
+            await Eventually.Until(
+                async () => (ended = await CountAsync("run WHERE ended_at IS NOT NULL")) > before,
+                Soon,
+                $"another run to end after {before} of {runs.Length}",
+                Token
+            );
+        }
+        return await Task.WhenAll(runs.Select(EndAsync));
+    }
+
     public async Task<RunInfo> RunAsync(RunPlan plan) => await EndAsync(await SubmitAsync(plan));
 
     /// <summary>Runs the sweep until the run has ended, instead of waiting for its interval.</summary>

@@ -18,15 +18,13 @@ public sealed class Locks_between_hosts
         string[] names = ["a", "b", "c"];
         var puts = 0;
 
-        var runs = Task.WhenAll(
+        var runs = fleet.EndInTurnsAsync(
             Enumerable
                 .Range(0, 90)
-                .Select(async i =>
-                    await fleet.EndAsync(
-                        await fleet.SubmitAsync(
-                            PlanOf(new($"{i}", Adds: names[i % 3])).Records(names[i % 3]).Locks(names[(i + 1 + (i % 2)) % 3]),
-                            process: i % 2
-                        )
+                .Select(i =>
+                    fleet.SubmitAsync(
+                        PlanOf(new($"{i}", Adds: names[i % 3])).Records(names[i % 3]).Locks(names[(i + 1 + (i % 2)) % 3]),
+                        process: i % 2
                     )
                 )
         );

@@ -87,7 +87,9 @@ public sealed class When_a_dead_letter_of_a_team_is_retried(Intruders intruders)
         await channel.QueueBindAsync(subscriber, events, "", cancellationToken: Cancel);
         var forged = Intruders.Cancellation(run, events);
 
-        await TeamInstallation.StoreAsync("far", forged);
+        // A running program of the team could claim the row before the host, and postpone it each time the broker refuses it.
+        await TeamInstallation.AddAsync("absent", "--agents", "absent-work", "--tenant", Intruders.TenantOf("far"));
+        await TeamInstallation.StoreAsync("absent", forged);
 
         await ShouldBeParkedTwiceAsync(forged, ReasonCode.SenderMismatch);
         (await channel.BasicGetAsync(subscriber, autoAck: true, Cancel)).ShouldBeNull();

@@ -237,7 +237,10 @@ public sealed class An_endpoint_of_this_process
 
         most.ShouldBeInRange(1, 5);
         leave.SetResult();
-        await Eventually.Until(() => Task.FromResult(Volatile.Read(ref runs) == 200), 2 * Deadline, "all are handled", Ct);
+        // The deadline applies to progress, because the total time depends on the machine.
+        for (var handled = 20; handled <= 200; handled += 20)
+            await Eventually.Until(() => Volatile.Read(ref runs) >= handled, Deadline, $"{handled} to be handled", Ct);
+        runs.ShouldBe(200);
         await host.StopAsync(Ct);
     }
 
