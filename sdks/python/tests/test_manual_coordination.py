@@ -304,6 +304,8 @@ async def notes(line: Line, ctx: Context) -> Notes:
     if line.text.startswith("Ask"):
         await ctx.ask("confirm", "Are you sure?", bool)
     ctx.conversation.append(*({"role": "user", "content": word} for word in line.text.split()))
+    if line.text == "Inside":
+        await ctx.read("note", {}, lambda: ctx.conversation.append({"role": "assistant", "content": "Noted."}))
     if line.text == "Fail":
         await ctx.effect("pay", "keyed", {"cents": 5}, lambda key: bank.pay(key, 5))
         raise PermanentFailure("It has failed.")
@@ -511,6 +513,11 @@ def test_a_failed_turn_leaves_its_acts_but_not_its_state_and_a_turn_trims_the_hi
 
     assert (last.count, len(last.history)) == (1, 20)
     assert any(item["content"].startswith("[Called pay with") for item in last.history)
+
+
+def test_a_turn_fails_if_a_function_that_a_replay_skips_changes_the_history(host: TestHost) -> None:
+    with pytest.raises(RunFailed, match="history cannot be changed inside a tool, an effect or a read"):
+        host.run_to_end(host.turn(notes, "bob", Line(text="Inside")))
 
 
 def test_a_client_answers_questions_until_the_run_ends(url: str) -> None:

@@ -205,7 +205,8 @@ export class Context {
    * result as JSON, or a text for the model: about a rejection, a repeated call, or a failure that the model can remedy.
    *
    * @param name The name that the model sees.
-   * @param effectClass Use `pure` for a lookup. A keyed, probed or irreversible tool with parameters needs the option `scope`, `key` or `once`.
+   * @param effectClass Use `pure` for a lookup. A keyed, probed or irreversible tool with parameters needs the option `scope`, `key`, `once` or
+   *   `everyCall`.
    * @param call A generator runs to its end, and its last value is the result.
    */
   tool<Args extends object, T>(

@@ -165,6 +165,7 @@ export const notes = agent('notes.v1', { input: Line, output: Notes }, async (li
   ctx.conversation.setState(count + 1)
   if (line.text.startsWith('Ask')) await ctx.ask('confirm', 'Are you sure?', z.boolean())
   ctx.conversation.append(...line.text.split(' ').map(content => ({ role: 'user', content })))
+  if (line.text === 'Inside') await ctx.read('note', {}, () => ctx.conversation.append({ role: 'assistant', content: 'Noted.' }))
   if (line.text === 'Fail') {
     await ctx.effect('pay', 'keyed', { cents: 5 }, ({ key }) => bank.pay(key, 5))
     throw new PermanentFailure('It has failed.')

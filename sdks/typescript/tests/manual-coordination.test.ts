@@ -192,6 +192,12 @@ test('a failed turn leaves its acts but not its state, and a turn trims the hist
   expect(history).toContainEqual({ content: expect.stringContaining('[Called pay with') })
 })
 
+test('a turn fails if a function that a replay skips changes the history', async () => {
+  const turn = await host.turn(notes, 'bob', { text: 'Inside' })
+
+  await expect(host.runToEnd(turn)).rejects.toThrow('history cannot be changed inside a tool, an effect or a read')
+})
+
 const decide = (question: Question) => question.questionId === 'approve-1'
 
 test('a client answers questions until the run ends', async () => {
