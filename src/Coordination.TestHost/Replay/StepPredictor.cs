@@ -261,6 +261,11 @@ internal sealed class StepPredictor(IServiceProvider services)
     private static string ChangeOf(Divergence difference)
     {
         var tool = difference.Call.Split('@')[0];
+        if (difference.HasOtherKey)
+        {
+            return $"would call {tool} with another key";
+        }
+
         if (Number(difference.Recorded) is not { } before || Number(difference.Actual) is not { } now)
         {
             return $"would call {tool} with other arguments";

@@ -22,6 +22,9 @@ internal sealed record Divergence(string Call, string Summary, string Recorded, 
     public string? Path { get; init; }
     public string? Hint { get; init; }
 
+    /// <summary>Whether an effect differs only in its idempotency key.</summary>
+    public bool HasOtherKey { get; init; }
+
     public static Divergence Between(string call, string what, JsonNode? recorded, JsonNode? actual)
     {
         var (path, left, right) = First("", recorded, actual) ?? ("", Json(recorded), Json(actual));

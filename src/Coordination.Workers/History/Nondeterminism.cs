@@ -56,17 +56,24 @@ internal sealed record Nondeterminism(string Subject, string Description, params
         string ending,
         IReadOnlyList<Request> required,
         PromptChange? prompt = null
-    ) =>
-        Mismatch(expected, actual, ending, required, prompt) with
+    )
+    {
+        var hasEqualArguments =
+            required.FirstOrDefault(request => request.Number == expected.Number)?.Arguments is { } recorded
+            && actual?.Arguments is { } requested
+            && recorded.AsSpan().SequenceEqual(requested);
+        return Mismatch(expected, actual, ending, required, prompt, hasEqualArguments) with
         {
             Redacted = Mismatch(
                 Redact(expected),
                 actual is null ? null : Redact(actual),
                 ending,
                 [.. required.Select(Redact)],
-                prompt?.Redacted
+                prompt?.Redacted,
+                hasEqualArguments
             ).Description,
         };
+    }
 
     /// <summary>For an act, a question or a result with a value that the prompt of a kept answer did not have when the model answered it.</summary>
     /// <param name="prompt">The number of that prompt's request.</param>
@@ -119,7 +126,8 @@ internal sealed record Nondeterminism(string Subject, string Description, params
         Request? actual,
         string ending,
         IReadOnlyList<Request> required,
-        PromptChange? prompt
+        PromptChange? prompt,
+        bool hasEqualArguments
     )
     {
         var now =
@@ -127,6 +135,7 @@ internal sealed record Nondeterminism(string Subject, string Description, params
             : (actual.Kind, actual.Name) != (expected.Kind, expected.Name) ? $"requests {Describe(actual)}"
             : actual.Hash == expected.Hash && actual.Model == expected.Model ? "requests it in another branch"
             : prompt is not null ? $"requests it with another prompt: {prompt.Summary}"
+            : hasEqualArguments ? "requests it with equal arguments and another key, so continuing would make it a second time"
             : $"requests it with {ChangeOf(expected.Kind)}{ArgumentsOf(actual)}";
         var more = required.Count > MaxListed ? $" and {required.Count - MaxListed} more" : "";
         (string, string)[] keep = expected.Kind is RequestKind.Model or RequestKind.Read

@@ -37,6 +37,15 @@ internal static class CallDivergence
         }
 
         var (closest, recorded) = alike.MaxBy(one => EqualMessages(one.Value, actual));
+        if (intent.Tool.Class != EffectClass.Pure && closest.State.ArgsHash == intent.ArgsHash && closest.State.Key != intent.Key)
+        {
+            return new(tool, $"call {closest.Number}, {tool}, has equal arguments and another key.", closest.State.Key, intent.Key)
+            {
+                HasOtherKey = true,
+                Hint = "The effect's key or scope has changed, so the target would not recognize the call as a repeat.",
+            };
+        }
+
         var what = $"call {closest.Number}, {tool}, has {(intent.Model is null ? "other arguments" : "another prompt")}";
         var skipped = unused[0] == closest ? null : $"The agent has not requested call {unused[0].Number}, {unused[0].State.Tool}, either.";
         if (recorded is null)

@@ -182,8 +182,11 @@ internal sealed class RepeatedEffects(EffectSession session)
 
     private (string Loop, string Retry) OptionsOf(EffectIntent intent) => intent.Tool.RepeatOptions ?? Options;
 
-    private string Remedy(EffectIntent intent, string retry) =>
-        $"If each call is an effect of its own, as in a loop, {OptionsOf(intent).Loop}. {retry}.";
+    private string Remedy(EffectIntent intent, string retry)
+    {
+        var loop = intent.Tool is { Key: not null, RepeatOptions: null } ? "give each call a different key" : OptionsOf(intent).Loop;
+        return $"If each call is an effect of its own, as in a loop, {loop}. {retry}.";
+    }
 
     private static (RequestKind, string) NameOf(Request request) => (request.Kind, request.Key ?? request.Name);
 
