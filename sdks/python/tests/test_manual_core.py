@@ -17,6 +17,7 @@ pytestmark = pytest.mark.usefixtures("tool")
 
 
 class Item(Model):
+    id: str
     name: str
     cents: int
 
@@ -86,7 +87,7 @@ class Shop:
 
 
 shop = Shop()
-RETURNED = Order(id="A-1", cents=2500, items=[Item(name="cup", cents=1900), Item(name="plate", cents=600)])
+RETURNED = Order(id="A-1", cents=2500, items=[Item(id="1", name="cup", cents=1900), Item(id="2", name="plate", cents=600)])
 builds: list[Callable[[Order, Context], Awaitable[int]]] = []
 
 
@@ -105,7 +106,7 @@ async def inspector(item: Item, ctx: Context) -> int:
 async def refund(order: Order, ctx: Context) -> int:
     for item in order.items:
         restock = partial(shop.restock, item=item)
-        await ctx.effect("restock", "keyed", item, restock, key=item.name)
+        await ctx.effect("restock", "keyed", item, restock, key=item.id)
     if not await ctx.ask("approve", "Refund it?", bool):
         raise PermanentFailure("The refund was rejected.")
     await ctx.effect("refund", "keyed", order, lambda key: shop.refund(key, order.cents))
@@ -154,7 +155,7 @@ def test_a_loop_pays_each_item_once_and_a_declined_refund_becomes_a_voucher(host
     async def loop(order: Order, ctx: Context) -> int:
         for item in order.items:
             pay = partial(shop.refund, cents=item.cents)
-            await ctx.effect("refund", "keyed", item, pay, key=item.name)
+            await ctx.effect("refund", "keyed", item, pay, key=item.id)
         return order.cents
 
     async def fall_back(order: Order, ctx: Context) -> int:
@@ -226,7 +227,7 @@ def test_a_person_approves_a_refund(host: TestHost) -> None:
 
 def test_child_runs_inspect_the_items(host: TestHost) -> None:
     async def body(order: Order, ctx: Context) -> int:
-        calls = [ctx.child(item.name, inspector, item) for item in order.items]
+        calls = [ctx.child(item.id, inspector, item) for item in order.items]
         cents = sum(await asyncio.gather(*calls))
         await ctx.effect("refund", "keyed", {"cents": cents}, lambda key: shop.refund(key, cents))
         return cents
@@ -276,8 +277,8 @@ def test_a_waiting_run_goes_on_with_a_build_that_appends_a_call(host: TestHost) 
 def test_a_declined_refund_leaves_the_stock_as_it_was() -> None:
     shop.declines = True
     with TestHost([refund], defaults="0.7", suspend_at_every_call=True) as host:
-        order = Order(id="A-1", cents=1900, items=[Item(name="cup", cents=1900)])
-        run = host.submit(refund, order)
+        cup = Item(id="1", name="cup", cents=1900)
+        run = host.submit(refund, Order(id="A-1", cents=1900, items=[cup]))
 
         host.advance(timedelta(days=2))
         assert shop.lines == ["shop: restocks the cup"]

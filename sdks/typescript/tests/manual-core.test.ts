@@ -9,7 +9,7 @@ import { z } from 'zod'
 import { agent, EffectFailure, PermanentFailure, type Context } from '../src/index.ts'
 import { RunFailed, TestHost } from '../src/testing.ts'
 
-const Item = z.object({ name: z.string(), cents: z.int() })
+const Item = z.object({ id: z.string(), name: z.string(), cents: z.int() })
 const Order = z.object({ id: z.string(), cents: z.int(), items: z.array(Item) })
 const Claim = z.object({ cents: z.int() })
 const DAY_MS = 86_400_000
@@ -66,8 +66,8 @@ const returned = {
   id: 'A-1',
   cents: 2500,
   items: [
-    { name: 'cup', cents: 1900 },
-    { name: 'plate', cents: 600 },
+    { id: '1', name: 'cup', cents: 1900 },
+    { id: '2', name: 'plate', cents: 600 },
   ],
 }
 
@@ -90,7 +90,7 @@ const refund = agent(
   },
   async (order, ctx) => {
     for (const item of order.items) {
-      await ctx.effect('restock', 'keyed', item, ({ key }) => shop.restock(key, item), { key: item.name })
+      await ctx.effect('restock', 'keyed', item, ({ key }) => shop.restock(key, item), { key: item.id })
     }
     if (!(await ctx.ask('approve', 'Refund it?', z.boolean()))) {
       throw new PermanentFailure('The refund was rejected.')
@@ -135,7 +135,7 @@ test('a loop pays each item once', async () => {
   shop.losesResponseFor = 600
   await execute(async (order, ctx) => {
     for (const item of order.items) {
-      await ctx.effect('refund', 'keyed', item, ({ key }) => shop.refund(key, item.cents), { key: item.name })
+      await ctx.effect('refund', 'keyed', item, ({ key }) => shop.refund(key, item.cents), { key: item.id })
     }
     return order.cents
   })
@@ -201,7 +201,7 @@ test('a person approves a refund', async () => {
 
 test('child runs inspect the items', async () => {
   await execute(async (order, ctx) => {
-    const calls = order.items.map(item => ctx.child(item.name, inspector, item))
+    const calls = order.items.map(item => ctx.child(item.id, inspector, item))
     const cents = (await Promise.all(calls)).reduce((sum, amount) => sum + amount, 0)
     await ctx.effect('refund', 'keyed', { cents }, ({ key }) => shop.refund(key, cents))
     return cents
@@ -246,8 +246,8 @@ test('a declined refund leaves the stock as it was', async () => {
   shop.declines = true
   const options = { defaults: '0.7', suspendAtEveryCall: true } as const
   await using host = await TestHost.start([refund], options)
-  const order = { id: 'A-1', cents: 1900, items: [{ name: 'cup', cents: 1900 }] }
-  const run = await host.submit(refund, order)
+  const cup = { id: '1', name: 'cup', cents: 1900 }
+  const run = await host.submit(refund, { id: 'A-1', cents: 1900, items: [cup] })
 
   await host.advance(2 * DAY_MS)
   assert.deepEqual(shop.lines, ['shop: restocks the cup'])

@@ -3,7 +3,7 @@ using Coordination.Workers;
 
 namespace Coordination.TestHost.Tests.Manual.Core;
 
-public record Item(string Name, int Cents);
+public record Item(string Id, string Name, int Cents);
 
 public record Order(string Id, int Cents, Item[] Items);
 

@@ -15,7 +15,7 @@ namespace Coordination.TestHost.Tests.Manual.Core;
 public sealed partial class The_examples_of_Core
 {
     private static readonly AgentContract<Order, int> Contract = new("refund");
-    private static readonly Order Returned = new("A-1", 2500, [new("cup", 1900), new("plate", 600)]);
+    private static readonly Order Returned = new("A-1", 2500, [new("1", "cup", 1900), new("2", "plate", 600)]);
 
     private readonly Shop shop = new();
 
@@ -40,7 +40,7 @@ public sealed partial class The_examples_of_Core
             {
                 foreach (var item in order.Items)
                 {
-                    var refund = new EffectTool("refund", EffectClass.Keyed) { Key = item.Name };
+                    var refund = new EffectTool("refund", EffectClass.Keyed) { Key = item.Id };
                     await context.Effect(refund, item, (key, _) => shop.RefundAsync(key, item.Cents));
                 }
                 return order.Cents;
@@ -130,7 +130,7 @@ public sealed partial class The_examples_of_Core
     {
         Body body = async (order, context, token) =>
         {
-            var amounts = await Task.WhenAll(order.Items.Select(item => context.CallAsync(item.Name, Inspector.Contract, item, token)));
+            var amounts = await Task.WhenAll(order.Items.Select(item => context.CallAsync(item.Id, Inspector.Contract, item, token)));
             var cents = amounts.Sum();
             await context.Effect("refund", EffectClass.Keyed, new { order.Id, cents }, (key, _) => shop.RefundAsync(key, cents));
             return cents;
@@ -214,10 +214,59 @@ public sealed partial class The_examples_of_Core
 
         RunId().Replace($"{held}", "0199…").Split('\n')[1..4].ShouldBe(Output("deploying", 3));
         renamed.Steps.ShouldHaveSingleItem().Outcome.ShouldBe(StepOutcome.NeedsOldWorker);
+        renamed.ThrowIfUnsafe(StepOutcome.NeedsOldWorker);
         Should.Throw<Exception>(() =>
         {
             report.ThrowIfUnsafe();
         });
+    }
+
+    [Fact]
+    public async Task The_deployment_check_and_the_hold_name_a_changed_loop_key()
+    {
+        var voucher = new EffectTool("voucher", EffectClass.Keyed) { Key = "old" };
+        Body body = async (order, context, token) =>
+        {
+            await context.Effect(voucher, new { cents = 500 }, (key, _) => shop.VoucherAsync(key, 500));
+            return await context.AskPersonAsync<bool>("approve", new("Refund it?"), token) ? order.Cents : 0;
+        };
+        await using var test = await StartAsync(body);
+        var run = await test.Runs.SubmitAsync(Contract, Returned);
+        await test.AdvanceAsync(TimeSpan.FromDays(1));
+        var folder = Directory.CreateTempSubdirectory("core-").FullName;
+        var exporter = test.Services.GetRequiredService<StepReplays>().Exporter;
+        await exporter.ExportUnfinishedAsync(folder, null, Monitor.Viewer.AtCommandLine("test"), CancellationToken.None);
+
+        voucher = voucher with { Key = "new" };
+        var report = await DeploymentCheck.RunAsync(
+            folder,
+            services => services.AddCoordinationDefaults("0.7").AddSingleton(body).AddAgent<Scripted>(Contract)
+        );
+        Directory.Delete(folder, recursive: true);
+        await test.AnswerAsync(run, "approve", true);
+        await test.AdvanceAsync(TimeSpan.Zero);
+
+        report.Summary.ShouldBe("1 step would call voucher with another key (and is held)");
+        $"{report}".ShouldContain("call 1, voucher@1, has equal arguments and another key");
+        var held = (await test.Runs.WaitForQuestionAsync(run, TimeSpan.FromMinutes(1))).ShouldNotBeNull();
+        held.Question.ShouldContain("requests it with equal arguments and another key, so continuing would make it a second time");
+    }
+
+    [Fact]
+    public async Task A_repeated_loop_key_is_one_payment_and_a_conflict_names_it_as_the_cause()
+    {
+        Body body = async (order, context, _) =>
+        {
+            foreach (var cents in new[] { 600, 600, 700 })
+            {
+                var refund = new EffectTool("refund", EffectClass.Keyed) { Key = "cup" };
+                await context.Effect(refund, new { cents }, (key, _) => shop.RefundAsync(key, cents));
+            }
+            return order.Cents;
+        };
+
+        (await Should.ThrowAsync<RunFailure>(RunAsync(body))).Message.ShouldContain("give each call a different key");
+        shop.Lines.ShouldBe(["bank: refunds 600"]);
     }
 
     [Fact]
@@ -228,7 +277,7 @@ public sealed partial class The_examples_of_Core
             c => c.Services.AddSingleton(shop).AddAgent<RefundAgent>(RefundAgent.Contract),
             new() { Defaults = "0.7", SuspendAtEveryCall = true }
         );
-        var order = new Order("A-1", 1900, [new Item("cup", 1900)]);
+        var order = new Order("A-1", 1900, [new Item("1", "cup", 1900)]);
         var run = await test.Runs.SubmitAsync(RefundAgent.Contract, order);
 
         await test.AdvanceAsync(TimeSpan.FromDays(2));
@@ -328,7 +377,7 @@ public sealed partial class The_examples_of_Core
         {
             foreach (var item in order.Items)
             {
-                var restock = new EffectTool("restock", EffectClass.Keyed) { Key = item.Name };
+                var restock = new EffectTool("restock", EffectClass.Keyed) { Key = item.Id };
                 await context.Effect(restock, item, (key, _) => shop.RestockAsync(key, item));
             }
             if (!await context.AskPersonAsync<bool>("approve", new("Refund it?"), token))
