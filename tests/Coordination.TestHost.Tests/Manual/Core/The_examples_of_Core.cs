@@ -188,9 +188,7 @@ public sealed partial class The_examples_of_Core
         await using var test = await CoordinationTestHost.StartAsync(c => c.Services.AddSingleton(FirstBuild).AddAgent<Scripted>(Contract));
         await test.Runs.SubmitAsync(Contract, Returned);
         await test.AdvanceAsync(TimeSpan.FromDays(1));
-        var folder = Directory.CreateTempSubdirectory("core-").FullName;
-        var exporter = test.Services.GetRequiredService<StepReplays>().Exporter;
-        await exporter.ExportUnfinishedAsync(folder, null, Monitor.Viewer.AtCommandLine("test"), CancellationToken.None);
+        var folder = await ExportAsync(test);
         Body changed = (_, context, _) => context.Effect("voucher", EffectClass.Keyed, new { cents = 700 }, (_, _) => Task.FromResult(0));
 
         var held = await DeploymentCheck.RunAsync(folder, services => services.AddSingleton(changed).AddAgent<Scripted>(Contract));
@@ -222,32 +220,34 @@ public sealed partial class The_examples_of_Core
     }
 
     [Fact]
-    public async Task The_deployment_check_and_the_hold_name_a_changed_loop_key()
+    public async Task The_deployment_check_names_a_changed_loop_key()
     {
-        var voucher = new EffectTool("voucher", EffectClass.Keyed) { Key = "old" };
-        Body body = async (order, context, token) =>
-        {
-            await context.Effect(voucher, new { cents = 500 }, (key, _) => shop.VoucherAsync(key, 500));
-            return await context.AskPersonAsync<bool>("approve", new("Refund it?"), token) ? order.Cents : 0;
-        };
-        await using var test = await StartAsync(body);
-        var run = await test.Runs.SubmitAsync(Contract, Returned);
+        await using var test = await CoordinationTestHost.StartAsync(c => Add(c.Services, "old"));
+        await test.Runs.SubmitAsync(Contract, Returned);
         await test.AdvanceAsync(TimeSpan.FromDays(1));
-        var folder = Directory.CreateTempSubdirectory("core-").FullName;
-        var exporter = test.Services.GetRequiredService<StepReplays>().Exporter;
-        await exporter.ExportUnfinishedAsync(folder, null, Monitor.Viewer.AtCommandLine("test"), CancellationToken.None);
+        var folder = await ExportAsync(test);
 
-        voucher = voucher with { Key = "new" };
-        var report = await DeploymentCheck.RunAsync(
-            folder,
-            services => services.AddCoordinationDefaults("0.7").AddSingleton(body).AddAgent<Scripted>(Contract)
-        );
+        var report = await DeploymentCheck.RunAsync(folder, services => Add(services, "new"));
         Directory.Delete(folder, recursive: true);
-        await test.AnswerAsync(run, "approve", true);
-        await test.AdvanceAsync(TimeSpan.Zero);
 
         report.Summary.ShouldBe("1 step would call voucher with another key (and is held)");
         $"{report}".ShouldContain("call 1, voucher@1, has equal arguments and another key");
+
+        void Add(IServiceCollection services, string key) => services.AddSingleton(BuildWithKey(key)).AddAgent<Scripted>(Contract);
+    }
+
+    [Fact]
+    public async Task A_hold_names_a_changed_loop_key()
+    {
+        var build = BuildWithKey("old");
+        await using var test = await StartAsync((order, context, token) => build(order, context, token));
+        var run = await test.Runs.SubmitAsync(Contract, Returned);
+        await test.AdvanceAsync(TimeSpan.FromDays(1));
+
+        build = BuildWithKey("new");
+        await test.AnswerAsync(run, "approve", true);
+        await test.AdvanceAsync(TimeSpan.Zero);
+
         var held = (await test.Runs.WaitForQuestionAsync(run, TimeSpan.FromMinutes(1))).ShouldNotBeNull();
         held.Question.ShouldContain("requests it with equal arguments and another key, so continuing would make it a second time");
     }
@@ -318,6 +318,22 @@ public sealed partial class The_examples_of_Core
             await context.Effect("voucher", EffectClass.Keyed, new { cents = 500 }, (key, _) => shop.VoucherAsync(key, 500));
             return await context.AskPersonAsync<bool>("approve", new("Refund it?"), token) ? order.Cents : 0;
         };
+
+    private Body BuildWithKey(string loopKey) =>
+        async (order, context, token) =>
+        {
+            var voucher = new EffectTool("voucher", EffectClass.Keyed) { Key = loopKey };
+            await context.Effect(voucher, new { cents = 500 }, (key, _) => shop.VoucherAsync(key, 500));
+            return await context.AskPersonAsync<bool>("approve", new("Refund it?"), token) ? order.Cents : 0;
+        };
+
+    private static async Task<string> ExportAsync(CoordinationTestHost test)
+    {
+        var folder = Directory.CreateTempSubdirectory("core-").FullName;
+        var exporter = test.Services.GetRequiredService<StepReplays>().Exporter;
+        await exporter.ExportUnfinishedAsync(folder, null, Monitor.Viewer.AtCommandLine("test"), CancellationToken.None);
+        return folder;
+    }
 
     private static string[] Output(string page, int index = 0) =>
         ManualBlock.Of($"docs/core/{page}.md").Where(block => block.Mark == "text").ElementAt(index).Text.TrimEnd().Split('\n');
