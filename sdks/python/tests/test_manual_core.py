@@ -87,7 +87,9 @@ class Shop:
 
 
 shop = Shop()
-RETURNED = Order(id="A-1", cents=2500, items=[Item(id="1", name="cup", cents=1900), Item(id="2", name="plate", cents=600)])
+RETURNED = Order(
+    id="A-1", cents=2500, items=[Item(id="1", name="cup", cents=1900), Item(id="2", name="plate", cents=600)]
+)
 builds: list[Callable[[Order, Context], Awaitable[int]]] = []
 
 
