@@ -121,6 +121,26 @@ test('a child beside a race in another branch stops nothing', async () => {
   expect(calls).toEqual(['mail', 'card', 'wallet'])
 })
 
+test.each([
+  ['holds', 4],
+  ['passes', 1],
+])('a child beside a time limit that %s stops nothing', async (_, hours) => {
+  const waiting = (ctx: Context) => ctx.timeout('wait', hours * HOUR, () => ctx.sleep(2 * HOUR)).catch(() => 'late')
+  await output(ctx => Promise.all([pay(ctx, 'sleep pay'), waiting(ctx).then(() => act(ctx, 'mail'))]))
+
+  expect(calls).toEqual(['mail', 'card', 'wallet'])
+})
+
+test('a child that only the block of a passed time limit has awaited stops the next act', async () => {
+  const code: Code = ctx => {
+    const paid = pay(ctx, 'sleep pay')
+    return ctx.timeout('wait', HOUR, async () => await paid).catch(() => 'late')
+  }
+
+  await expect(output(code)).rejects.toThrow("'card' still runs")
+  expect(calls).toEqual([])
+})
+
 test('a question that has lost a race is closed until it is awaited again', async () => {
   const run = await submit(async ctx => {
     const answer = ctx.ask('first', 'Pay?', z.boolean())
