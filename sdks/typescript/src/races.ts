@@ -8,13 +8,10 @@ interface Racer {
   /** How often something has begun to await it, and how many of those were races that it has lost. */
   awaits: number
   losses: number
-  /** The signals of the flows that await it, and that no time limit has ended yet. */
-  signals: AbortSignal[]
   isReported: boolean
 }
 
 export class Races {
-  readonly #currentSignal: () => AbortSignal | undefined
   readonly #racers = new WeakMap<object, Racer>()
   readonly #changed = new Set<Racer>()
   readonly #openChildren = new Set<Racer>()
@@ -24,11 +21,6 @@ export class Races {
   #lastId = 0
   #firstIdOfActivation = 1
   #opened: Pending | undefined
-
-  /** @param currentSignal Returns the signal of the flow whose code is running. */
-  constructor(currentSignal: () => AbortSignal | undefined) {
-    this.#currentSignal = currentSignal
-  }
 
   opened(request: Pending, cause: number): void {
     if (request.op === 'child' || request.op === 'ask') this.#opened = request
@@ -42,36 +34,23 @@ export class Races {
     const promise = call()
     const request = this.#opened as Pending | undefined
     if (!request || !(promise instanceof Watched)) return promise
-    const racer: Racer = { request, awaits: 0, losses: 0, signals: [], isReported: false }
+    const racer: Racer = { request, awaits: 0, losses: 0, isReported: false }
     this.#racers.set(promise, racer)
     if (request.op === 'child') this.#openChildren.add(racer)
     promise.onAwait = () => {
       racer.awaits++
-      const signal = this.#currentSignal()
-      if (signal) racer.signals.push(signal)
       this.#changed.add(racer)
     }
     return promise
   }
 
-  /** Exempts the race between a time limit and its block, because `limitPassed` knows exactly which child runs that block awaits. */
-  exempt(expiry: Promise<unknown>): void {
+  /** Notes that a promise is the expiry of a time limit. It awaits no child run, so none loses if the limit's block ends first. */
+  noteExpiry(expiry: Promise<unknown>): void {
     this.#expiries.add(expiry)
-  }
-
-  /** Notes that the flows of a time limit's block, whose signals have just been aborted, no longer await their child runs. */
-  limitPassed(): void {
-    for (const racer of this.#openChildren) {
-      const awaiting = racer.signals.filter(signal => !signal.aborted)
-      racer.losses += racer.signals.length - awaiting.length
-      racer.signals = awaiting
-      this.#changed.add(racer)
-    }
   }
 
   /** `given` has the arguments of the method of `Promise`, and `arms` their native promises. */
   started(method: 'race' | 'any' | 'all', given: unknown[], arms: Promise<unknown>[]): void {
-    if (given.some(arm => this.#expiries.has(arm as object))) return
     const direct = given.flatMap(arm => this.#racers.get(arm as object) ?? [])
     const running = new Set(given.filter(arm => !(arm instanceof Watched)))
     if (direct.length + running.size === 0) return
@@ -82,7 +61,8 @@ export class Races {
       running.delete(arm)
       if (isDecided || !decides) return
       isDecided = true
-      for (const racer of new Set([...direct, ...(running.size > 0 ? this.#childrenAfter(first, last) : [])])) {
+      const mayAwaitChildren = [...running].some(loser => !this.#expiries.has(loser as object))
+      for (const racer of new Set([...direct, ...(mayAwaitChildren ? this.#childrenAfter(first, last) : [])])) {
         racer.losses++
         this.#changed.add(racer)
       }

@@ -138,7 +138,7 @@ export class Scope {
   readonly start: StartMessage | undefined
   readonly pending = new Map<number, Pending>()
   readonly guards = new Guards()
-  readonly races = new Races(() => flows.getStore()?.signal)
+  readonly races = new Races()
   readonly timers = new Timers()
   readonly unrecorded = new UnrecordedWork()
   /** The method of each HTTP request that a call's function has sent, and OTHER for each other connection. */

@@ -19,13 +19,10 @@ export function timeout<T>(flow: Flow, name: string, ms: number, block: (signal:
       })
       .catch((error: unknown) => {
         // After the block, the timer's cancellation must not end work that the block has started.
-        if (inside) {
-          limit.abort(error)
-          flow.scope.races.limitPassed()
-        }
+        if (inside) limit.abort(error)
         throw error
       })
-    flow.scope.races.exempt(expiry)
+    flow.scope.races.noteExpiry(expiry)
     try {
       const result = await Promise.race([expiry, flows.run({ ...currentFlow(), signal }, async () => block(signal))])
       limit.signal.throwIfAborted()

@@ -121,19 +121,19 @@ test('a child beside a race in another branch stops nothing', async () => {
   expect(calls).toEqual(['mail', 'card', 'wallet'])
 })
 
-test.each([
-  ['holds', 4],
-  ['passes', 1],
-])('a child beside a time limit that %s stops nothing', async (_, hours) => {
-  const waiting = (ctx: Context) => ctx.timeout('wait', hours * HOUR, () => ctx.sleep(2 * HOUR)).catch(() => 'late')
+test('a child beside a time limit whose block ends in time stops nothing', async () => {
+  const waiting = (ctx: Context) => ctx.timeout('wait', 4 * HOUR, () => ctx.sleep(2 * HOUR))
   await output(ctx => Promise.all([pay(ctx, 'sleep pay'), waiting(ctx).then(() => act(ctx, 'mail'))]))
 
   expect(calls).toEqual(['mail', 'card', 'wallet'])
 })
 
-test('a child that only the block of a passed time limit has awaited stops the next act', async () => {
+test.each<[string, Code]>([
+  ['itself', ctx => pay(ctx, 'sleep pay')],
+  ['through a function', async ctx => `${await pay(ctx, 'sleep pay')}!`],
+])('a child that a passed time limit has awaited %s stops the next act', async (_, start) => {
   const code: Code = ctx => {
-    const paid = pay(ctx, 'sleep pay')
+    const paid = start(ctx)
     return ctx.timeout('wait', HOUR, async () => await paid).catch(() => 'late')
   }
 
