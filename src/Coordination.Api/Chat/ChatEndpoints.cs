@@ -90,7 +90,7 @@ internal sealed class ChatEndpoints(
         var (conversation, token) = (await OpenAsync(http, RequestPath.Parameter(http, "key")), http.RequestAborted);
         var number = TurnBefore(http.Request);
         // The version is read first, so that it is never newer than the messages.
-        var version = await reads.VersionAsync(conversation, token);
+        var (version, isAsking) = await reads.VersionAsync(conversation, token);
         if (http.Request.Query["version"] == version)
             return Results.NoContent();
         var (turns, before) = await reads.TurnsAsync(conversation, number, token);
@@ -107,6 +107,7 @@ internal sealed class ChatEndpoints(
                 ["before"] = before,
                 ["version"] = version,
                 ["running"] = running,
+                ["asking"] = isAsking,
             },
             ApiJson.Options
         );

@@ -44,8 +44,8 @@ internal sealed class ChatReads(ToolConversations conversations, ToolRuns runs, 
         return new { chats, before = chats.Count == PageChats ? chats[^1].activeAt : (DateTime?)null };
     }
 
-    /// <summary>Returns a value that changes whenever a page must load the messages again.</summary>
-    public async Task<string> VersionAsync(CallerConversation conversation, CancellationToken cancellationToken)
+    /// <summary>Returns a value that changes whenever a page must load the messages again, and whether the caller has a question to answer.</summary>
+    public async Task<(string Version, bool IsAsking)> VersionAsync(CallerConversation conversation, CancellationToken cancellationToken)
     {
         var (tenant, agentType, key) = conversation.Stored;
         var found = await units.QueryAsync(
@@ -64,7 +64,8 @@ internal sealed class ChatReads(ToolConversations conversations, ToolRuns runs, 
         );
         var (current, state) = found is [var only] ? only : (null, "");
         var questions = current is null ? [] : await QuestionsAsync(conversation.Caller, current.Value, cancellationToken);
-        return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join(' ', questions.Prepend(state)))), 0, 12);
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join(' ', questions.Prepend(state))));
+        return (Convert.ToHexStringLower(hash, 0, 12), questions.Any());
     }
 
     /// <summary>Returns a page of turns, without those that a regeneration or an edit has dropped, and the number that leads to the earlier ones.</summary>

@@ -1,4 +1,5 @@
 // Two tabs with the AI SDK's `Chat` do random things to one conversation. Its arguments are the chat route, a token, the first seed and a count.
+// With "stop" instead of the last two, one tab stops its requests around a question.
 import assert from 'node:assert/strict'
 import { setTimeout } from 'node:timers/promises'
 import { Chat } from '@ai-sdk/react'
@@ -14,6 +15,10 @@ const cuts = new Map()
 const realFetch = globalThis.fetch
 globalThis.fetch = async (url, { tab, ...init } = {}) => {
   if (tab?.isOffline) throw new TypeError('fetch failed')
+  if (tab?.stopsNextRequest) {
+    tab.stopsNextRequest = false
+    void tab.chat.stop()
+  }
   const response = await realFetch(url, init)
   if (!tab || response.status !== 200) return response
   return new Response(response.body.pipeThrough(new TransformStream({ start: stream => void cuts.set(tab, stream) })), response)
@@ -116,6 +121,24 @@ function joined({ parts }) {
   return [others, parts.map(part => (part.type === 'text' ? part.text : '')).join('')]
 }
 
+/** Stops the stream that would bring a question after a reload, and then the request that would send its answer. */
+async function stopAroundQuestion() {
+  const id = 'stopped'
+  const first = open(id, [])
+  await first.chat.sendMessage({ text: 'a ?confirm b' })
+  first.close()
+  const tab = Object.assign(open(id, []), { stopsNextRequest: true })
+  await agree(id, [tab])
+  tab.stopsNextRequest = true
+  await tab.chat.addToolOutput({ tool: 'question', toolCallId: openQuestion(tab.chat).toolCallId, output: true })
+  await agree(id, [tab])
+  assert.ok(openQuestion(tab.chat) && !tab.stopsNextRequest, 'The answer has reached the server.')
+}
+
+if (firstSeed === 'stop') {
+  await stopAroundQuestion()
+  process.exit()
+}
 const replies = await Promise.all(Array.from({ length: Number(count) }, (_, index) => trial(Number(firstSeed) + index)))
 console.log(`replies ${replies.reduce((sum, one) => sum + one)}`)
 process.exit()
