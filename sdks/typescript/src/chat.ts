@@ -22,7 +22,8 @@ export interface FollowOptions {
   onError?: (error: unknown) => void
 }
 
-type Page = { messages: FollowedChat['messages']; version: string; running: string | null }
+type Page = { messages: FollowedChat['messages']; version: string; running: string | null; asking?: boolean }
+type Message = FollowedChat['messages'][number] & { parts?: { toolName?: string; state?: string }[] }
 
 const LAST_EVENT = /^data: (\[DONE\]|\{"type":"error")/m
 const TAIL_LENGTH = 100
@@ -63,6 +64,10 @@ export async function chatFetch(...request: Parameters<typeof fetch>): Promise<R
   return new Response(response.body.pipeThrough(watch), response)
 }
 
+function showsOpenQuestion(message: Message | undefined): boolean {
+  return message?.parts?.some(part => part.toolName === 'question' && part.state === 'input-available') === true
+}
+
 /**
  * Loads the chat's messages, and keeps them current: it resumes a running turn, sends a lost message again, and shows what other tabs have
  * done. Returns the function that stops it.
@@ -75,10 +80,13 @@ export function followChat(chat: FollowedChat, options: FollowOptions): () => vo
   /** An edit replaces this message under its id. */
   const prompt = () => chat.messages.filter(message => message.role === 'user').at(-1)
   /** What the page had when it last agreed with the server. */
-  let agreed: { version: string; ids: string; prompt: unknown; error: Error | undefined } | undefined
+  let agreed: { version: string; ids: string; prompt: unknown; error: Error | undefined; isAsking: boolean } | undefined
+  /** `chat.stop()` ends a request without an error, even before a question has reached the page or its answer the server. */
+  const lacksQuestion = () => agreed?.isAsking === true && !showsOpenQuestion(chat.messages.at(-1))
 
   async function load(): Promise<Page | undefined> {
-    const version = agreed?.ids === ids() && agreed.prompt === prompt() && agreed.error === chat.error ? agreed.version : ''
+    const version =
+      agreed?.ids === ids() && agreed.prompt === prompt() && agreed.error === chat.error && !lacksQuestion() ? agreed.version : ''
     const response = await request(`${api}/${encodeURIComponent(chat.id)}/messages?version=${version}`, {
       headers: (typeof headers === 'function' ? await headers() : headers) ?? {},
       signal: AbortSignal.any([stopping.signal, AbortSignal.timeout(60_000)]),
@@ -102,7 +110,13 @@ export function followChat(chat: FollowedChat, options: FollowOptions): () => vo
     const running = page.messages.findIndex(message => message.id === page.running)
     const continued = last?.id === page.running ? last : page.messages[running]
     chat.messages = continued ? [...page.messages.slice(0, running), continued] : page.messages
-    const loaded = { version: page.version, ids: ids(), prompt: prompt(), error: continued ? undefined : chat.error }
+    const loaded = {
+      version: page.version,
+      ids: ids(),
+      prompt: prompt(),
+      error: continued ? undefined : chat.error,
+      isAsking: page.asking === true,
+    }
     if (continued) await chat.resumeStream()
     agreed = loaded
   }
