@@ -11,8 +11,13 @@ internal sealed record RequestKey(string Id, string Content)
     public TimeSpan Retention { get; init; } = TimeSpan.FromDays(90);
 
     /// <summary>Records that the request has taken effect. It changes no row if that is recorded already.</summary>
-    public Sql Insertion =>
-        $"INSERT INTO coordination.monitor_answer (subject, actor, at) VALUES ({Id}, {Content}, {Retention:fromNow}) ON CONFLICT (subject) DO NOTHING";
+    public Sql Insertion => $"{Insert} DO NOTHING";
+
+    /// <summary>Records the key, or keeps its recorded content and starts its retention again.</summary>
+    public Sql Renewal => $"{Insert} DO UPDATE SET at = excluded.at";
+
+    private Sql Insert =>
+        $"INSERT INTO coordination.monitor_answer (subject, actor, at) VALUES ({Id}, {Content}, {Retention:fromNow}) ON CONFLICT (subject)";
 }
 
 /// <summary>Recognizes a repeated request that has no id of its own, such as an answer or a deletion. The keys share the table of <see cref="AnswerClaims"/>.</summary>
@@ -55,10 +60,11 @@ internal sealed class RequestKeys(ToolRunReads runReads, IUnitOfWorkFactory unit
             ? content
             : null;
 
+    /// <summary>Records a key. It renews an expired row, because the same commit would otherwise delete that row.</summary>
     public async Task RememberAsync(RequestKey key)
     {
         await using var work = units.Create();
-        work.Execute(key.Insertion);
+        work.Execute(key.Renewal);
         work.Execute(AnswerClaims.SomeExpired);
         await work.CommitAsync(CancellationToken.None);
     }

@@ -99,6 +99,17 @@ public sealed class Any_history(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task That_repeats_a_rejected_submission_over_HTTP_after_more_than_a_week_pays_once()
+    {
+        var send = new Send(new Request(1, Channel.Submission, Id: 1, Order: 1, Fate.FailsAfterPaying) { Reserves = true });
+        Operation[] operations = [new BackUp(), send, new Restore(WithFile: true), send, new Pass(TimeSpan.FromDays(11)), send];
+
+        var trial = (await RunAsync(new History(Seed: 0, Installation.KeepEnded, operations) { UsesHttp = true }))[0];
+
+        Assert.True(trial.Violation is null, $"{trial}");
+    }
+
+    [Fact]
     public async Task That_cancels_a_run_whose_step_still_returns_undoes_the_reservation()
     {
         var send = new Send(new Request(1, Channel.Submission, Id: 1, Order: 1, Fate.Completes) { Reserves = true });
