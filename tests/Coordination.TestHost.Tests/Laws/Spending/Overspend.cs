@@ -62,7 +62,8 @@ internal sealed record Overspend(Relief Relief, int Limit = 4) : Operation
         await greedy.RequireAsync(bill: Limit, ended: [], isHeld: true);
 
         await RelieveAsync(installation, rule, greedy);
-        await greedy.RequireAsync(bill: Needed, ended: [run]);
+        // If only the detached run was held, its parent's retention may end before the month does.
+        await greedy.RequireAsync(bill: Needed, ended: Relief == Relief.NextPeriod ? [] : [run]);
         await BudgetsOf(installation).RemoveAsync(rule.IdFor(BudgetPeriod.Month), Token);
     }
 
