@@ -25,7 +25,7 @@ public static class EarlierSpender
         await using var world = await World.ForEarlierVersionAsync(ct);
         await using var fleet = new MatrixFleet(
             world,
-            new MatrixSettings(),
+            new MatrixSettings { Defaults = MatrixSettings.OriginalDefaults },
             await world.NewOutsideDatabaseAsync(ct),
             logs,
             place => place == "worker" ? program : null
