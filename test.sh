@@ -42,7 +42,7 @@ bsdtar with apt-get, and PowerShell into artifacts/powershell unless COORDINATIO
                   are none, of those in the last commit), or of PROJECT: Workers, Sagas.Tests, src/Coordination.Host.
                   It runs no analyzer and no format check.
 
-  --full SUITE    one extended suite alone, in under an hour, or two for "wide".
+  --full SUITE    one extended suite alone. The largest take one to two hours on two slow cores.
                   Without uncommitted changes, its result is recorded in
                   tests/extended-suites.tsv and docs/reference/guarantees.md:
                     wide        the slow regular tests: most pages of the monitor, packaging, supervision, failover and older releases
@@ -78,7 +78,7 @@ bsdtar with apt-get, and PowerShell into artifacts/powershell unless COORDINATIO
                   "newest" installs its servers into artifacts/newest-servers with micromamba, from conda-forge. If
                   COORDINATION_TEST_RABBITMQ and COORDINATION_TEST_POSTGRES name running servers, it uses those instead,
                   omits the tests that start a server, and records nothing. See CONTRIBUTING.md.
-  --full          --all and every extended suite: about six hours
+  --full          --all and every extended suite: more than six hours
   --unsteady NAME…   checks these tests for flakiness by running them twenty times.
                   One failure fails the run, and so does an unknown name
   --requirements  prints id, number of tests and result of each requirement, from the last run of --all
