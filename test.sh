@@ -42,7 +42,7 @@ bsdtar with apt-get, and PowerShell into artifacts/powershell unless COORDINATIO
                   are none, of those in the last commit), or of PROJECT: Workers, Sagas.Tests, src/Coordination.Host.
                   It runs no analyzer and no format check.
 
-  --full SUITE    one extended suite alone. The largest take one to two hours on two slow cores.
+  --full SUITE    one extended suite alone. The largest take more than an hour on two slow cores.
                   Without uncommitted changes, its result is recorded in
                   tests/extended-suites.tsv and docs/reference/guarantees.md:
                     wide        the slow regular tests: most pages of the monitor, packaging, supervision, failover and older releases
