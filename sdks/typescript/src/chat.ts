@@ -80,9 +80,9 @@ export function followChat(chat: FollowedChat, options: FollowOptions): () => vo
   /** An edit replaces this message under its id. */
   const prompt = () => chat.messages.filter(message => message.role === 'user').at(-1)
   /** What the page had when it last agreed with the server. */
-  let agreed: { version: string; ids: string; prompt: unknown; error: Error | undefined; isAsking: boolean } | undefined
+  let agreed: { version: string; ids: string; prompt: unknown; error: Error | undefined; needsQuestion: boolean } | undefined
   /** `chat.stop()` ends a request without an error, even before a question has reached the page or its answer the server. */
-  const lacksQuestion = () => agreed?.isAsking === true && !showsOpenQuestion(chat.messages.at(-1))
+  const lacksQuestion = () => agreed?.needsQuestion === true && !showsOpenQuestion(chat.messages.at(-1))
 
   async function load(): Promise<Page | undefined> {
     const version =
@@ -110,15 +110,11 @@ export function followChat(chat: FollowedChat, options: FollowOptions): () => vo
     const running = page.messages.findIndex(message => message.id === page.running)
     const continued = last?.id === page.running ? last : page.messages[running]
     chat.messages = continued ? [...page.messages.slice(0, running), continued] : page.messages
-    const loaded = {
-      version: page.version,
-      ids: ids(),
-      prompt: prompt(),
-      error: continued ? undefined : chat.error,
-      isAsking: page.asking === true,
-    }
+    const loaded = { version: page.version, ids: ids(), prompt: prompt(), error: continued ? undefined : chat.error }
     if (continued) await chat.resumeStream()
-    agreed = loaded
+    // A page that sends its answers itself may keep one for a while, so its question only has to arrive.
+    const sendsAtOnce = 'sendAutomaticallyWhen' in chat && Boolean(chat.sendAutomaticallyWhen)
+    agreed = { ...loaded, needsQuestion: page.asking === true && (sendsAtOnce || !showsOpenQuestion(chat.messages.at(-1))) }
   }
 
   async function follow(): Promise<void> {
