@@ -59,6 +59,12 @@ internal sealed class KeptExecution
             return verdict;
         }
 
+        if (Session.Settings.Stop.IsCancellationRequested)
+        {
+            // The token has unwound the code, so its end says nothing about the step.
+            return verdict with { Obstacle = "its attempt was stopped while the step was being suspended" };
+        }
+
         if (!await Session.ContinueAsync(resumed.Completed, resumed.Records))
         {
             return verdict with { Obstacle = obstacle ?? "that execution was still working outside its context" };
@@ -72,6 +78,12 @@ internal sealed class KeptExecution
         {
             Session.Suspension.RaiseAll([Session.ReplayNow("The check has ended.")]);
             return verdict with { HasTimedOut = true, Obstacle = $"that execution did not end within {Limit.TotalSeconds} seconds" };
+        }
+
+        if (resumed.Completed.Settings.Stop.IsCancellationRequested)
+        {
+            // The journal of a stopped attempt may be incomplete or unreadable.
+            return verdict with { Obstacle = "the attempt that completed the step was stopped" };
         }
 
         var error = Session.Suspension.Signal ?? end.Exception?.InnerException;

@@ -1,8 +1,11 @@
 using System.Collections.Concurrent;
+using Coordination.Client;
+using Coordination.Store;
 using Coordination.TestHost.Tests.Hosting;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.AI;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.TestHost.Tests.Checks;
 
@@ -41,6 +44,45 @@ public sealed class A_resumed_step
         (await RunAsync(onHost, Paying(wait, returnsFee: true))).ShouldBe("pay 70");
 
         calls.Where(call => call != "busy").ShouldBe(["reserve", "pay 70"]);
+    }
+
+    [Fact]
+    public async Task Is_not_compared_with_an_execution_whose_worker_was_killed_while_it_suspended()
+    {
+        var executions = 0;
+
+        var result = await OnHostAsync(
+            async (job, context, token) =>
+            {
+                if (Interlocked.Increment(ref executions) == 1)
+                {
+                    var services = ((StepContext)context).Services!;
+                    var attempt = services.GetRequiredService<RunningAttempts>().All.Single();
+                    attempt.ProcessesEnded = KillAsync(attempt, context.Session, services.GetRequiredService<ClaimStore>());
+                }
+
+                try
+                {
+                    return await Paying("question", returnsFee: true)(job, context, token);
+                }
+                catch (OperationCanceledException)
+                {
+                    throw new PermanentFailure("The payment was interrupted.");
+                }
+            }
+        );
+
+        result.ShouldBe("pay 70");
+        calls.ShouldBe(["reserve", "pay 70"]);
+
+        // The worker awaits this task after it has kept the execution, and before it stores the suspension.
+        static Task KillAsync(Attempt attempt, EffectSession session, ClaimStore claims) =>
+            Detached.Run(async () =>
+            {
+                await Eventually.Until(() => session.IsDetached, TimeSpan.FromSeconds(30), "the kept execution", CancellationToken.None);
+                attempt.Crash();
+                await claims.ExpireAsync(attempt.Claim, CancellationToken.None);
+            });
     }
 
     [Theory, InlineData("0.6", true), InlineData(TestDefaults.Newest, false)]
