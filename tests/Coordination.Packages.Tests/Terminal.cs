@@ -88,12 +88,20 @@ internal sealed class Terminal : IDisposable
     {
         var before = Output.Length;
         var end = $"{End}{Begin(block)}";
-        await Eventually.Until(
-            () => shell.HasExited || Output.IndexOf(end, before, StringComparison.Ordinal) >= 0,
-            maxWait,
-            $"the end of\n{block}\nIt printed:\n{Output[before..]}",
-            cancellationToken
-        );
+        try
+        {
+            await Eventually.Until(
+                () => shell.HasExited || Output.IndexOf(end, before, StringComparison.Ordinal) >= 0,
+                maxWait,
+                $"the end of\n{block}",
+                cancellationToken
+            );
+        }
+        catch (TimeoutException timeout)
+        {
+            throw new TimeoutException($"{timeout.Message}\nIt printed:\n{Output[before..]}", timeout);
+        }
+
         var printed = Output[before..].Replace(end + "\n", "", StringComparison.Ordinal);
         return printed.Contains(Failure, StringComparison.Ordinal) || shell.HasExited
             ? throw new InvalidOperationException($"{block}\nfailed:\n{printed}")

@@ -3,8 +3,8 @@ using Coordination.Testing;
 namespace Coordination.Packages.Tests;
 
 /// <summary>
-/// Runs the release workflow's script on an archive of the command and the SDK that are already built. <see cref="The_archive"/> runs it
-/// on the self-contained archive, which takes minutes to build.
+/// Runs the release workflow's script on the command and the SDK that are already built. Its archive holds only a link to the command's
+/// folder. <see cref="The_archive"/> runs the script on the self-contained archive, which takes minutes to build.
 /// </summary>
 [Trait("tier", "wide")]
 public sealed class The_smoke_test_of_a_release : IDisposable
@@ -30,7 +30,7 @@ public sealed class The_smoke_test_of_a_release : IDisposable
         var passed = await terminal.TypeAsync(
             """
             ln -s "$CLONE/artifacts/bin/Coordination.Host/$BUILD" coordination
-            tar -ch coordination | gzip -1 >coordination-1.2.3-linux-x64.tar.gz
+            tar -czf coordination-1.2.3-linux-x64.tar.gz coordination
             mkdir package && cp -R "$CLONE"/sdks/typescript/{package.json,dist} package
             tar -czf coordination-agents-1.2.3.tgz package
             "$CLONE/.github/scripts/smoke-test.sh" . linux-x64

@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.TestHost.Tests;
 
 /// <summary>Each call of these agents takes skipped time.</summary>
-[Trait("tier", "wide"), Trait("req", "RTY-19")]
+[Trait("tier", "wide"), Trait("run", "alone"), Trait("req", "RTY-19")]
 public sealed class An_agent_that_works_for_hours
 {
     private static readonly EffectTool Patch = new("patch", EffectClass.Irreversible) { Scope = ["number"] };

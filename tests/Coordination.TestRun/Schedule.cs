@@ -2,7 +2,7 @@ namespace Coordination.TestRun;
 
 /// <summary>
 /// Which tests run where, and beside which others. Their traits decide:
-/// needs=servers, needs=model-server, needs=browser and needs=containers say what a test cannot do without; run=alone that it measures time or kills processes;
+/// needs=servers, needs=model-server, needs=browser and needs=containers say what a test cannot do without; run=alone that other programs would disturb it;
 /// depends=server-version that another version of a server may make it end otherwise, depends=server-start that the way a server is started may; long=NAME that it belongs to that extended suite only.
 /// The short run includes a server test with tier=smoke, and omits a server-free test with tier=ci or tier=check. --check omits only tier=ci.
 /// --all leaves tier=wide to the suite of that name.

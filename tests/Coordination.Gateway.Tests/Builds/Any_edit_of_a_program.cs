@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Gateway.Tests.Builds;
 
 /// <summary>Random programs wait under one build. The check judges a build with a random edit of each, which is then really deployed.</summary>
-[Trait("kind", "counterexample"), Trait("tier", "wide")]
+[Trait("kind", "counterexample"), Trait("tier", "wide"), Trait("run", "alone")]
 public sealed class Any_edit_of_a_program(ITestOutputHelper output)
 {
     private const int Edits = 200;

@@ -15,7 +15,7 @@ public sealed class A_large_batch_of_embeddings(ModelHosts hosts) : IClassFixtur
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Theory, MemberData(nameof(Encodings)), Trait("tier", "wide")]
+    [Theory, MemberData(nameof(Encodings)), Trait("tier", "wide"), Trait("run", "alone")]
     public async Task Succeeds_at_the_largest_size_that_OpenAI_allows(string sdk, string encoding)
     {
         await using var host = await ModelHost.StartAsync(Sdk.Named(sdk).Models, timeoutSeconds: 180);

@@ -90,7 +90,7 @@ public sealed class When_somebody_has_a_task(Chromium chromium, World world)
             async hand =>
             {
                 await hand.ClickAsync(page.GetByTestId("nav-agents"));
-                await Assertions.Expect(page.GetByTestId("agents").Locator("tbody tr").First).ToContainTextAsync("Online");
+                await Assertions.Expect(page.GetByTestId("agents").Locator("tr[data-copy=planner]")).ToContainTextAsync("Online");
             }
         );
         await DoAsync(

@@ -20,6 +20,14 @@ public abstract class StandstillContract
             ),
             TestContext.Current.CancellationToken
         );
+        // A step that waits for its type's first worker would not be stuck. This type had one, and has lost its queue.
+        await host.Units.ExecuteAsync(
+            $"""
+            INSERT INTO coordination.agent_instance (agent_type, instance, build, contracts, compensates, last_seen_at)
+            VALUES ('coder', 'stopped', '1', '[]', FALSE, {TimeSpan.FromMinutes(-10):fromNow})
+            """,
+            TestContext.Current.CancellationToken
+        );
         var clock = System.Diagnostics.Stopwatch.StartNew();
         var run = await host.Runs.SubmitAsync(
             Plan.Named("lost").Step("code", "coder", new Job { Do = "ok" }, retry: new RetryPolicy { MaxAttempts = 1 })
