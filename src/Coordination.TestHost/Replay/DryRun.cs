@@ -13,6 +13,8 @@ internal sealed class DryRun : AgentContext, IStepCommands
 {
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan MaxCatchUpTime = TimeSpan.FromMinutes(5);
+
     private readonly AgentRegistration agent;
     private readonly StepRecording step;
     private readonly bool isCleanUp;
@@ -147,9 +149,10 @@ internal sealed class DryRun : AgentContext, IStepCommands
         UseHistory(session);
         await using var scope = provider.CreateAsyncScope();
         services = scope.ServiceProvider;
+        var catchUpTime = CatchUpTime();
         // On its own thread, because a loop that retries every exception may never yield.
         var execution = Task.Run(() => InvokeAsync(stop.Token), CancellationToken.None);
-        var limit = Task.Delay(Limit, TimeProvider.System, stop.Token);
+        var limit = Task.Delay(Limit + catchUpTime, TimeProvider.System, stop.Token);
         if (await Task.WhenAny(execution, session.Suspension.Ignored, limit) == limit)
         {
             Obstacle = $"Its replay did not end within {Limit.TotalSeconds} seconds.";
@@ -248,6 +251,19 @@ internal sealed class DryRun : AgentContext, IStepCommands
         records
             .Where(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.DivergenceTool })
             .Select(record => record.Detail ?? "");
+
+    /// <summary>
+    /// Returns how long the scheduler may wait for recorded requests that followed unrecorded work, or parallel calls in an SDK. It waits twice their lag
+    /// before it gives up the recorded order, and as long again before it holds the step.
+    /// </summary>
+    private TimeSpan CatchUpTime()
+    {
+        lock (session.Scheduler.Gate)
+        {
+            var lagMs = session.Scheduler.History.InScope(null).Select(state => state.Request.LagMs).DefaultIfEmpty().Max();
+            return TimeSpan.FromMilliseconds(Math.Clamp(4.0 * lagMs, 0, MaxCatchUpTime.TotalMilliseconds));
+        }
+    }
 
     private async Task InvokeAsync(CancellationToken stop)
     {
